@@ -13,57 +13,57 @@ BUILD_S=60
 declare -a cases=()
 declare -A cost_of=() lab_of=() command_of=()
 
-# fixed NAME COST LAB COMMAND…: declares a case, which gets the tools and images of LAB. No word may contain a space.
+# fixed NAME COST SUITE COMMAND…: declares a case, which gets the tools and images of SUITE. No word may contain a space.
 fixed() { cases+=("$1") cost_of[$1]=$2 lab_of[$1]=$3 command_of[$1]=${*:4}; }
 
-fixed sim-combined 40 simulator simulation sim --combined --seeds 150 --jobs 2
-fixed sim-recovery 15 simulator simulation sim --recovery --seeds 300 --jobs 2
-fixed sim-overlap 40 simulator simulation sim --overlap --seeds 100 --jobs 2
-fixed orderings 30 explorer simulation explore --budget 1 --jobs 2
+fixed sim-combined 40 tests/sim simulation --combined --seeds 150 --jobs 2
+fixed sim-recovery 15 tests/sim simulation --recovery --seeds 300 --jobs 2
+fixed sim-overlap 40 tests/sim simulation --overlap --seeds 100 --jobs 2
+fixed orderings 30 tests/sim/explore exploration --budget 1 --jobs 2
 
-fixed switch 45 integration test_files tests/integration/agent/{inherited_switch,self_fencing}_test.ts \
+fixed switch 45 tests/integration test_files tests/integration/agent/{inherited_switch,self_fencing}_test.ts \
   tests/integration/os/{dead_mans_switch,program_fence,supervisor,switch_fencing}_test.ts
-fixed aws-calls 30 integration test_files tests/integration/aws/{final_lease_check,store_client,writing}_test.ts \
+fixed aws-calls 30 tests/integration test_files tests/integration/aws/{final_lease_check,store_client,writing}_test.ts \
   tests/integration/plugins/{aws_secondary_ip,aws_stop}_test.ts
-fixed programs 10 integration test_files tests/integration/plugins/{http,nagios,script}_test.ts
-fixed demotion 20 integration test_files tests/integration/plugins/mirror_demotion_test.ts
-fixed every-key 20 integration test_files tests/integration/config/every_key_test.ts
-fixed what-if 20 integration test_files tests/integration/{cli/simulate,whatif/advice}_test.ts
+fixed programs 10 tests/integration test_files tests/integration/plugins/{http,nagios,script}_test.ts
+fixed demotion 20 tests/integration test_files tests/integration/plugins/mirror_demotion_test.ts
+fixed every-key 20 tests/integration test_files tests/integration/config/every_key_test.ts
+fixed what-if 20 tests/integration test_files tests/integration/{cli/simulate,whatif/advice}_test.ts
 
-fixed stops 105 agents test_files tests/e2e/{crash,failed_stop,fence,pause}_test.ts
-fixed volume 20 agents test_files tests/e2e/volume_failover_test.ts
-fixed apply 65 agents test_files tests/e2e/{apply_back,apply_two}_test.ts
-fixed reports 60 agents test_files tests/e2e/{history,notify,preflight,status}_test.ts
-fixed tools 60 agents test_files tests/e2e/{drill,init}_test.ts
-fixed drop-ins 10 agents test_files tests/e2e/{drop_in_cluster,examples}_test.ts
-fixed docs 75 agents test_files tests/e2e/{docs_commands,from_keepalived,plugin_cli}_test.ts
+fixed stops 105 tests/e2e/agents test_files tests/e2e/agents/{crash,failed_stop,fence,pause}_test.ts
+fixed volume 20 tests/e2e/agents test_files tests/e2e/agents/volume_failover_test.ts
+fixed apply 65 tests/e2e/agents test_files tests/e2e/agents/{apply_back,apply_two}_test.ts
+fixed reports 60 tests/e2e/agents test_files tests/e2e/agents/{history,notify,preflight,status}_test.ts
+fixed tools 60 tests/e2e/agents test_files tests/e2e/agents/{drill,init}_test.ts
+fixed drop-ins 10 tests/e2e/agents test_files tests/e2e/agents/{drop_in_cluster,examples}_test.ts
+fixed docs 75 tests/e2e/agents test_files tests/e2e/agents/{docs_commands,from_keepalived,plugin_cli}_test.ts
 
-fixed executable 30 build test_files tests/build/{executable,packages}_test.ts
-fixed witnesses 40 independent test_files tests/independent/{conformance,witness}_test.ts
-fixed moto 40 independent test_files tests/independent/moto_failover_test.ts
-fixed aws-explain 20 environment test_files tests/environment/explain/guide_rows_test.ts
-fixed template 20 independent test_files tests/independent/cloudformation_test.ts
-fixed databases 20 protocols test_files tests/protocols/{mariadb,postgresql}_test.ts
-fixed redis 100 protocols test_files tests/protocols/{redis,redis_switchovers,tcp}_test.ts
-fixed ocf-failover 20 ocf test_files tests/ocf/failover_test.ts
-fixed bgp-failover 30 bgp test_files tests/bgp/failover_test.ts
-fixed browser 30 console test_files tests/console/cluster_test.ts
+fixed executable 30 tests/e2e/build test_files tests/e2e/build/{executable,packages}_test.ts
+fixed witnesses 40 tests/interop/independent test_files tests/interop/independent/{conformance,witness}_test.ts
+fixed moto 40 tests/interop/independent test_files tests/interop/independent/moto_failover_test.ts
+fixed aws-explain 20 tests/integration/environment test_files tests/integration/environment/explain/guide_rows_test.ts
+fixed template 20 tests/interop/independent test_files tests/interop/independent/cloudformation_test.ts
+fixed databases 20 tests/interop/protocols test_files tests/interop/protocols/{mariadb,postgresql}_test.ts
+fixed redis 100 tests/interop/protocols test_files tests/interop/protocols/{redis,redis_switchovers,tcp}_test.ts
+fixed ocf-failover 20 tests/interop/ocf test_files tests/interop/ocf/failover_test.ts
+fixed bgp-failover 30 tests/interop/bgp test_files tests/interop/bgp/failover_test.ts
+fixed browser 30 tests/e2e/console test_files tests/e2e/console/cluster_test.ts
 
-fixed network-faults 30 namespaces namespaces --faults 4 --seed 1
-fixed readme 130 systemd test_files tests/systemd/start_test.ts
-fixed redis-recipe 180 systemd test_files tests/systemd/redis_test.ts
-fixed unit-fence 65 systemd test_files tests/systemd/service_fence_test.ts
-fixed unit-shapes 100 shapes task lab:shapes --seed 1 --events partition,agent-kill \
+fixed network-faults 30 tests/lab/network namespaces --faults 4 --seed 1
+fixed readme 130 tests/lab/systemd test_files tests/lab/systemd/start_test.ts
+fixed redis-recipe 180 tests/lab/systemd test_files tests/lab/systemd/redis_test.ts
+fixed unit-fence 65 tests/lab/systemd test_files tests/lab/systemd/service_fence_test.ts
+fixed unit-shapes 100 tests/lab/shapes program --seed 1 --events partition,agent-kill \
   --only simple,socket,binds-to,required-daemon,su-login-script,exec
-fixed episodes 70 campaign task lab:campaign --from 1 --episodes 6
-fixed aws-episodes 80 campaign-aws task lab:campaign --aws --replay 1,2,3,6,7,8
-fixed real-services 65 services task lab:services --only postgresql,container --events move,crash,cut
-fixed nginx-typos 210 typos test_files tests/typos/nginx_test.ts
-fixed mirror-faults 270 mirror task lab:mirror --only move,replaced-primary-reconnects,mirror-is-cut
-fixed storage-fence 50 kernel test_files tests/kernel/storage_fence_test.ts
-fixed windows-service 85 windows test_files tests/windows/service_test.ts
-fixed windows-os 200 windows test_files tests/windows/source_test.ts
-fixed windows-shapes 75 shapes-windows task lab:shapes --system windows --events hang,long-outage,redeploy --only quick
+fixed episodes 70 tests/lab/campaign program --from 1 --episodes 6
+fixed aws-episodes 80 tests/lab/campaign program --aws --replay 1,2,3,6,7,8
+fixed real-services 65 tests/lab/services program --only postgresql,container --events move,crash,cut
+fixed nginx-typos 210 tests/lab/typos test_files tests/lab/typos/nginx_test.ts
+fixed mirror-faults 270 tests/lab/mirror program --only move,replaced-primary-reconnects,mirror-is-cut
+fixed storage-fence 50 tests/lab/kernel test_files tests/lab/kernel/storage_fence_test.ts
+fixed windows-service 85 tests/lab/windows test_files tests/lab/windows/service_test.ts
+fixed windows-os 200 tests/lab/windows test_files tests/lab/windows/source_test.ts
+fixed windows-shapes 75 tests/lab/shapes program --system windows --events hang,long-outage,redeploy --only quick
 
 declare -A cases_of=(
   [engine]="sim-combined sim-recovery sim-overlap orderings stops apply network-faults unit-shapes episodes mirror-faults"
@@ -130,17 +130,18 @@ area_of() {
     core/@(drop_ins|plugin|features/plugin_kit)/* | plugins/lib/* | plugins/mod.ts) echo plugin-host ;;
 
     # A changed test file of a lab becomes a case of its own.
-    tests/*_test.ts?(.snap) | tests/scenarios/*.txt | tests/@(overload|quick|releases|services/scorecard)/*) echo none ;;
-    tests/@(explore|scenarios|sim)/*) echo simulator ;;
-    tests/services/shapes/@(api_*|region.ts) | tests/guests/sandbox.ts) echo aws ;;
-    tests/services/shapes/windows/*) echo windows ;;
-    tests/@(guests|services|systemd|typos)/*) echo guests ;;
-    tests/kernel/*) echo storage ;;
-    tests/@(bgp|lab)/*) echo network ;;
-    tests/build/*) echo packaging ;;
-    tests/independent/*) echo aws ;;
-    tests/protocols/*) echo checks ;;
-    tests/@(console|ocf|windows)/*) cut -d / -f 2 <<<"$1" ;;
+    tests/*_test.ts?(.snap) | tests/sim/scenarios/*.txt | tests/@(unit/quick|e2e/releases|lab/@(overload|route|scorecard))/*)
+      echo none
+      ;;
+    tests/sim/*) echo simulator ;;
+    tests/lab/shapes/@(api_*|region.ts) | tests/kit/guests/sandbox.ts | tests/interop/independent/*) echo aws ;;
+    tests/lab/?(shapes/)windows/*) echo windows ;;
+    tests/@(kit/guests|lab/@(campaign|services|shapes|systemd|typos))/*) echo guests ;;
+    tests/lab/@(kernel|mirror)/*) echo storage ;;
+    tests/@(interop/bgp|lab/network)/*) echo network ;;
+    tests/e2e/build/*) echo packaging ;;
+    tests/interop/protocols/*) echo checks ;;
+    tests/@(e2e/console|interop/ocf)/*) cut -d / -f 3 <<<"$1" ;;
     tests/* | .ci/*) echo harness ;;
     *) return 1 ;;
   esac
@@ -149,10 +150,10 @@ area_of() {
 # Prints the cost of a changed test file that no selected case runs.
 cost_of_file() {
   case $1 in
-    tests/@(e2e/release_scenarios|kernel/mirror_disk)_test.ts) echo 600 ;;
-    tests/typos/* | tests/protocols/redis_cluster_test.ts) echo 360 ;;
-    tests/@(disk|kernel|systemd|windows)/*) echo 120 ;;
-    tests/@(environment|integration)/*) echo 20 ;;
+    tests/@(e2e/agents/release_scenarios|lab/kernel/mirror_disk)_test.ts) echo 600 ;;
+    tests/lab/typos/* | tests/interop/protocols/redis_cluster_test.ts) echo 360 ;;
+    tests/lab/*) echo 120 ;;
+    tests/integration/*) echo 20 ;;
     *) echo 60 ;;
   esac
 }

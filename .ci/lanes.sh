@@ -4,6 +4,11 @@
 
 deno() { npx -y deno@2.9.6 "$@"; }
 
+# Sets of packages for `needs`.
+# shellcheck disable=SC2034
+declare -a NETWORK=(iproute2 nftables iputils-ping perl) COMPILER=(gcc libc6-dev) \
+  INTEGRATION=(prometheus powershell bird2 monitoring-plugins-basic) ENVIRONMENT=(zsh fish groff powershell)
+
 # Prepares a run.
 begin() {
   export NO_COLOR=1 DENO_NO_UPDATE_CHECK=1
@@ -125,7 +130,7 @@ in_memory() { TMPDIR=$memory "$@"; }
 
 # beside NAME COMMAND…: starts lanes in the background.
 beside() {
-  { "${@:2}"; : >"$scratch/$1.done"; } >"$scratch/$1.out" 2>&1 &
+  { "${@:2}"; : >"$scratch/${1//\//-}.done"; } >"$scratch/${1//\//-}.out" 2>&1 &
   background[$1]=$!
 }
 
@@ -135,8 +140,8 @@ arrive() {
   for one in "$@"; do
     wait "${background[$one]}"
     unset "background[$one]"
-    cat "$scratch/$one.out"
-    [ -e "$scratch/$one.done" ] || lane "$one: all of its lanes have run" false
+    cat "$scratch/${one//\//-}.out"
+    [ -e "$scratch/${one//\//-}.done" ] || lane "$one: all of its lanes have run" false
   done
 }
 

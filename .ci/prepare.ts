@@ -2,11 +2,11 @@
  * `prepare.ts NAME`: builds and caches an image for the labs, so that a new machine can do that while the first lanes
  * run.
  */
-import { containerImage } from "../tests/guests/container_image.ts";
-import { KERNEL_TOOLS } from "../tests/guests/kernel.ts";
-import { kernelImage, WITH_SERVICES } from "../tests/guests/kernel_image.ts";
-import { ensureTools } from "../tests/lab/tools.ts";
-import { wineRoot } from "../tests/windows/lab/root.ts";
+import { containerImage } from "../tests/kit/guests/container_image.ts";
+import { KERNEL_TOOLS } from "../tests/kit/guests/kernel.ts";
+import { kernelImage, WITH_SERVICES } from "../tests/kit/guests/kernel_image.ts";
+import { ensureTools } from "../tests/kit/tools.ts";
+import { wineRoot } from "../tests/lab/windows/lab/root.ts";
 
 const IMAGES: Readonly<Record<string, () => Promise<unknown>>> = {
   windows: wineRoot,

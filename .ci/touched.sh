@@ -40,8 +40,9 @@ select_files() {
   for path in "$@"; do
     [[ $path = tests/*_test.ts && -e $path ]] || continue
     # These run under Wine, started by another file.
-    if [[ $path = tests/windows/*/* ]]; then path=tests/windows/source_test.ts; fi
-    lab=$(place_of "$path")
+    if [[ $path = tests/lab/windows/*/* ]]; then path=tests/lab/windows/source_test.ts; fi
+    # The gate fails for a file that has no place.
+    lab=$(place_of "$path") || continue
     [[ $lab != gate-* && $covered != *" $path "* ]] || continue
     covered+="$path " cost_s=$(cost_of_file "$path")
     fixed "$path" "$cost_s" "$lab" test_files "$path"
@@ -69,20 +70,21 @@ print_selection() {
 }
 
 # The commands of cases. `current` is the name of the running case.
-simulation() { lane "$current" deno task "$@"; }
-task() { suite "$current" deno task "$@"; }
-namespaces() { task lab --executable "$BATON_EXECUTABLE" "$@"; }
+simulation() { lane "$current" deno task sim "$@"; }
+exploration() { lane "$current" deno task suite tests/sim/explore "$@"; }
+program() { suite "$current" deno task suite "${lab_of[$current]}" "$@"; }
+namespaces() { program --executable "$BATON_EXECUTABLE" "$@"; }
 
 # Runs test files in the way that their lab does.
 test_files() {
-  local file lab=${lab_of[$current]} test=(tests "$current" deno test -A --no-check --reporter=dot)
-  case $lab in
+  local file test=(tests "$current" deno test -A --no-check --reporter=dot)
+  case ${lab_of[$current]#tests/} in
     # A file starts up to two kernels, and more would overload two processors.
-    kernel | typos) for file in "$@"; do task "lab:$lab" --jobs 1 --only "${file##*/}"; done ;;
-    systemd) for file in "$@"; do task lab:systemd --only "${file##*/}"; done ;;
-    windows) for file in "$@"; do task test:windows --programs "$scratch/dist" --only "${file##*/}"; done ;;
-    agents | integration) DENO_JOBS=2 in_memory "${test[@]}" --parallel "$@" ;;
-    bgp | console | environment | protocols) in_memory "${test[@]}" "$@" ;;
+    lab/kernel | lab/typos) for file in "$@"; do program --jobs 1 --only "${file##*/}"; done ;;
+    lab/systemd) for file in "$@"; do program --only "${file##*/}"; done ;;
+    lab/windows) for file in "$@"; do program --programs "$scratch/dist" --only "${file##*/}"; done ;;
+    e2e/agents | integration) DENO_JOBS=2 in_memory "${test[@]}" --parallel "$@" ;;
+    interop/bgp | interop/protocols | e2e/console | integration/environment) in_memory "${test[@]}" "$@" ;;
     *) "${test[@]}" "$@" ;;
   esac
 }

@@ -1,6 +1,6 @@
 /**
  * Builds the console from `core/console`. The result is committed, so that Baton runs from source without this step.
- * Run `deno task build:console` after a change.
+ * Run `deno task generate` after a change.
  *
  * @module
  */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { sleep } from "../../tests/lab/commands.ts";
+import { sleep } from "../../tests/kit/wait.ts";
 import type { LocalAgent } from "../measure/local_agent.ts";
 import type { Bench } from "../part.ts";
 import { startTrio } from "./trio.ts";

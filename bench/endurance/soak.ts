@@ -8,8 +8,8 @@
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
-import { sleep } from "../../tests/lab/commands.ts";
-import type { Episode } from "../../tests/lab/random_faults/episode.ts";
+import { sleep } from "../../tests/kit/wait.ts";
+import type { Episode } from "../../tests/lab/network/random_faults/episode.ts";
 import type { LocalAgent } from "../measure/local_agent.ts";
 import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageOf } from "../measure/usage.ts";
@@ -18,7 +18,7 @@ import { curves } from "../report/charts.ts";
 import { slopeOf } from "./slope.ts";
 import { startTrio, TRIO } from "./trio.ts";
 
-const LAB = fileURLToPath(new URL("../../tests/lab/main.ts", import.meta.url));
+const LAB = fileURLToPath(new URL("../../tests/lab/network/main.ts", import.meta.url));
 const MOVES_A_MINUTE = 6;
 const FAULTS = "drawn faults";
 

@@ -5,7 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../../tests/lab/commands.ts";
+import { happensWithin } from "../../tests/kit/wait.ts";
 
 const PERIOD_US = 100_000;
 const V1 = "/sys/fs/cgroup/cpu";
@@ -20,7 +20,9 @@ export async function limited(stack: AsyncDisposableStack, executable: string, s
   const [v1, v2] = [V1, "/sys/fs/cgroup"].map((path) => `/proc/${Deno.ppid}/root${path}`) as [string, string];
   const isV1 = existsSync(join(v1, "cpu.cfs_quota_us"));
   const cgroup = await Deno.makeTempDir({ dir: isV1 ? v1 : v2, prefix: "baton-limit-" });
-  stack.defer(async () => void await until(EMPTY_TIMEOUT_MS, () => Deno.remove(cgroup).then(() => true, () => false)));
+  stack.defer(async () =>
+    void await happensWithin(EMPTY_TIMEOUT_MS, () => Deno.remove(cgroup).then(() => true, () => false))
+  );
   const quota = Math.round(share * PERIOD_US);
   const settings = isV1
     ? { "cpu.cfs_period_us": PERIOD_US, "cpu.cfs_quota_us": quota }

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import type { AgentView } from "../../core/agent/view.ts";
 import { askDirectly } from "../../sandbox/demo/ask_directly.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { run, signalTo, until } from "../../tests/lab/commands.ts";
+import { run, signalTo } from "../../tests/kit/commands.ts";
+import { happensWithin } from "../../tests/kit/wait.ts";
 
 /** The key of all clusters of the benchmarks. */
 export const KEY = crypto.getRandomValues(new Uint8Array(32)).toHex();
@@ -93,7 +94,7 @@ export class LocalAgent implements AsyncDisposable {
   /** Waits until the journal has `count` lines of a kind, and returns the last one. Throws if that takes too long. */
   async logged(kind: string, count = 1): Promise<Line> {
     const lines = () => this.journal().filter((line) => line.kind === kind);
-    await until(WAIT_MS, () => this.#status !== undefined || lines().length >= count, 250);
+    await happensWithin(WAIT_MS, () => this.#status !== undefined || lines().length >= count, 250);
     if (lines().length >= count) return lines()[count - 1]!;
     const log = await Deno.readTextFile(join(this.directory, "agent.log"));
     throw new Error(`the agent has logged ${lines().length} of ${count} lines "${kind}":\n${log.slice(-2_000)}`);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { sleep } from "../../tests/lab/commands.ts";
+import { sleep } from "../../tests/kit/wait.ts";
 
 /** The usage of one process, or of several together. A megabyte is 1,048,576 bytes. */
 export interface Usage {

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { AgentView } from "../../core/agent/view.ts";
 import { timingFor } from "../../core/cluster/timing.ts";
-import { run } from "../../tests/lab/commands.ts";
+import { run } from "../../tests/kit/commands.ts";
 import { KEY } from "../measure/local_agent.ts";
 import type { Contender } from "./contender.ts";
 import { SERVERS, type Testbed, TOPOLOGY } from "./testbed.ts";

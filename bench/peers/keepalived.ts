@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { signalTo } from "../../tests/lab/commands.ts";
+import { signalTo } from "../../tests/kit/commands.ts";
 import type { Contender } from "./contender.ts";
 import { SERVERS, type Testbed } from "./testbed.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { run } from "../../tests/lab/commands.ts";
+import { run } from "../../tests/kit/commands.ts";
 import type { Contender } from "./contender.ts";
 import { SERVERS, type Testbed } from "./testbed.ts";
 

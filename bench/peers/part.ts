@@ -5,8 +5,8 @@
  */
 import { join } from "node:path";
 import { timingFor } from "../../core/cluster/timing.ts";
-import { pythonEnv } from "../../tests/independent/python_env.ts";
-import type { Tools } from "../../tests/lab/tools.ts";
+import { pythonEnv } from "../../tests/interop/independent/python_env.ts";
+import type { Tools } from "../../tests/kit/tools.ts";
 import type { Bench } from "../part.ts";
 import { bars } from "../report/charts.ts";
 import type { Figure } from "../report/figure.ts";

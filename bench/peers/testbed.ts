@@ -6,9 +6,9 @@
  */
 import { join } from "node:path";
 import { type Sandbox, startSandbox, type Topology, vipTopology } from "../../sandbox/mod.ts";
-import { AWS, EC2_LATENCY_MS } from "../../tests/lab/kinds.ts";
-import type { Host, Network } from "../../tests/lab/network.ts";
-import { appCommand } from "../../tests/lab/server.ts";
+import { AWS, EC2_LATENCY_MS } from "../../tests/lab/network/kinds.ts";
+import type { Host, Network } from "../../tests/lab/network/network.ts";
+import { appCommand } from "../../tests/lab/network/server.ts";
 
 /** The servers of each contender. */
 export const SERVERS = {

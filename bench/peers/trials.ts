@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { Client } from "../../tests/lab/client.ts";
-import { nowMs, signalTo, sleep, until } from "../../tests/lab/commands.ts";
-import { RouteMirror } from "../../tests/lab/routes.ts";
-import { APP_PORT } from "../../tests/lab/server.ts";
+import { Client } from "../../tests/lab/network/client.ts";
+import { nowMs, signalTo } from "../../tests/kit/commands.ts";
+import { happensWithin, sleep } from "../../tests/kit/wait.ts";
+import { RouteMirror } from "../../tests/lab/network/routes.ts";
+import { APP_PORT } from "../../tests/lab/network/server.ts";
 import { usageDuring } from "../measure/usage.ts";
 import type { Contender } from "./contender.ts";
 import { type Testbed, TOPOLOGY } from "./testbed.ts";
@@ -98,7 +99,7 @@ export class Trials implements AsyncDisposable {
   }
 
   async #await(what: string, isTrue: () => boolean | Promise<boolean>, everyMs?: number): Promise<void> {
-    if (await until(WAIT_MS, isTrue, everyMs)) return;
+    if (await happensWithin(WAIT_MS, isTrue, everyMs)) return;
     const logs = await Promise.all(this.contender.servers.map((server) => this.testbed.log(server)));
     throw new Error(`not in time: ${this.contender.name} ${what}\n${logs.join("\n")}`);
   }

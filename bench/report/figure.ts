@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { aligned } from "../../tests/lab/table.ts";
+import { aligned } from "../../tests/lab/network/table.ts";
 
 /** One measured value. */
 export interface Figure {

@@ -8,9 +8,9 @@ import type { ResourcePlugin } from "../../core/plugin/contract.ts";
 import awsEip from "../../plugins/aws-eip/resource.ts";
 import awsVip from "../../plugins/aws-vip/resource.ts";
 import { eipTopology, type Region, type Topology, vipTopology } from "../../sandbox/mod.ts";
-import { createSandboxBench } from "../../tests/conformance/sandbox_bench.ts";
-import { until } from "../../tests/lab/commands.ts";
-import { EC2_LATENCY_MS } from "../../tests/lab/kinds.ts";
+import { createSandboxBench } from "../../tests/integration/conformance/sandbox_bench.ts";
+import { happensWithin } from "../../tests/kit/wait.ts";
+import { EC2_LATENCY_MS } from "../../tests/lab/network/kinds.ts";
 import type { Bench } from "../part.ts";
 import { curves } from "../report/charts.ts";
 import { median } from "../report/figure.ts";
@@ -75,7 +75,7 @@ async function measure<Options>(
     const since = () => (performance.now() - startMs) / EC2_LATENCY_MS;
     await Promise.all([
       // The sandbox executes a call on arrival, and delays only the response.
-      until(60_000, () => targets(region).every(({ eniId }) => eniId === bench.eni), 2)
+      happensWithin(60_000, () => targets(region).every(({ eniId }) => eniId === bench.eni), 2)
         .then(() => trips.switched.push(1 + since())),
       plugin.activate(activateContext(context, "failover", epoch)).then(() => trips.confirmed.push(since())),
     ]);

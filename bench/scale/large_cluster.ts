@@ -5,7 +5,7 @@
  */
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { sleep } from "../../tests/lab/commands.ts";
+import { sleep } from "../../tests/kit/wait.ts";
 import { KEY, LocalAgent } from "../measure/local_agent.ts";
 import { usageDuring } from "../measure/usage.ts";
 import { FakeServer } from "./fake_servers.ts";

@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
-import { sleep, until } from "../../tests/lab/commands.ts";
+import { happensWithin, sleep } from "../../tests/kit/wait.ts";
 import { journalIn } from "../measure/local_agent.ts";
 import { Agents } from "../peers/baton.ts";
 import { SERVERS, type Testbed } from "../peers/testbed.ts";
@@ -44,7 +44,7 @@ export async function manyGroups(
     )
       .filter((line) => line.kind === kind).sort((a, b) => a.atMs - b.atMs);
   const online = async (total: number) => {
-    const came = await until(WAIT_MS, () => lines("online").length >= total, 500);
+    const came = await happensWithin(WAIT_MS, () => lines("online").length >= total, 500);
     const [lost] = lines("lease-lost");
     if (lost) throw new Error(`${lost.server} has lost a lease: ${lost.text}`);
     if (!came) throw new Error(`only ${lines("online").length} of ${total} starts have ended`);
@@ -56,7 +56,7 @@ export async function manyGroups(
     const onlineMs = await online(count) - lines("claim")[0]!.atMs;
     // The first preflight and the first scan of the history are over by then.
     await sleep(25_000);
-    await until(WAIT_MS, () => agents.isReady(), 1_000);
+    await happensWithin(WAIT_MS, () => agents.isReady(), 1_000);
     const activeServer = lines("online").at(-1)!.server;
     const onlineCount = lines("online").filter(({ server }) => server === activeServer).length;
     if (onlineCount < count / 2) throw new Error(`${activeServer} carries only ${onlineCount} of ${count} groups`);

@@ -5,7 +5,8 @@
  * @module
  */
 import { join } from "node:path";
-import { run, sleep } from "../../tests/lab/commands.ts";
+import { run } from "../../tests/kit/commands.ts";
+import { sleep } from "../../tests/kit/wait.ts";
 import { LocalAgent, onlineSince } from "../measure/local_agent.ts";
 import type { Bench } from "../part.ts";
 import { clusterFile, LARGE, serverNames } from "./real_agents.ts";

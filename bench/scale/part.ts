@@ -5,7 +5,8 @@
  */
 import { join } from "node:path";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { signalTo, sleep, until } from "../../tests/lab/commands.ts";
+import { signalTo } from "../../tests/kit/commands.ts";
+import { happensWithin, sleep } from "../../tests/kit/wait.ts";
 import { bytesByOwner } from "../measure/heap_owners.ts";
 import { LocalAgent } from "../measure/local_agent.ts";
 import { onThisDeno, SNAPSHOT_SIGNAL } from "../measure/on_this_deno.ts";
@@ -54,7 +55,7 @@ export async function heap({ testbed, report }: Bench): Promise<void> {
   const snapshot = async (who: string, { pid, directory }: LocalAgent) => {
     const path = join(directory, "agent.heapsnapshot");
     signalTo(pid, SNAPSHOT_SIGNAL);
-    await until(WATCH_MS, () => Deno.stat(path).then(Boolean, () => false), 250);
+    await happensWithin(WATCH_MS, () => Deno.stat(path).then(Boolean, () => false), 250);
     for (const [what, bytes] of bytesByOwner(JSON.parse(await Deno.readTextFile(path)))) {
       report.add({ what, who, unit: "MB", values: [bytes / 2 ** 20] });
     }

@@ -6,7 +6,7 @@
  */
 import { defined } from "../../core/base/defined.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { sleep } from "../../tests/lab/commands.ts";
+import { sleep } from "../../tests/kit/wait.ts";
 import { LocalAgent, onlineSince } from "../measure/local_agent.ts";
 import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageDuring } from "../measure/usage.ts";

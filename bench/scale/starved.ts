@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import { sleep, until } from "../../tests/lab/commands.ts";
+import { happensWithin, sleep } from "../../tests/kit/wait.ts";
 import { limited } from "../measure/cpu_limit.ts";
 import { journalIn, type Line, onlineSince } from "../measure/local_agent.ts";
 import type { Bench } from "../part.ts";
@@ -44,7 +44,7 @@ async function measure({ testbed, report }: Bench, executable: string, who: stri
     const startedMs = Date.now();
     await begin();
     const online = () => on.flatMap((server) => onlineSince(journal(server)));
-    if (!await until(WAIT_MS, () => online().length === GROUPS.length, 500)) {
+    if (!await happensWithin(WAIT_MS, () => online().length === GROUPS.length, 500)) {
       throw new Error(`${who}: ${what}: only ${online().length} groups are online\n${await testbed.log(on[0]!)}`);
     }
     report.add({ what, who, unit: "ms", values: [Math.max(startedMs, ...online()) - startedMs] });

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { inFolder } from "../unit/agent/helpers.ts";
+import { inDirectory } from "../kit/directory.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const FILES = globSync("tests/**/*_test.ts", { cwd: ROOT });
@@ -114,9 +114,9 @@ Deno.test("ci: a path selects the cases that depend on it, and prose only the te
   assert.ok((await namesFor("core/config/spec.ts")).includes("nginx-typos"));
   assert.ok((await namesFor("plugins/service/resource.ts")).includes("windows-service"));
   assert.deepEqual(await namesFor("docs/mirror.md", "core/cluster/README.md", "CHANGELOG.md"), ["docs"]);
-  assert.deepEqual(await namesFor("plugins/ocf/resource.ts", "tests/ocf/failover_test.ts"), ["ocf-failover"]);
-  assert.deepEqual(await namesFor("tests/windows/inside/files_test.ts"), ["tests/windows/source_test.ts"]);
-  assert.deepEqual(await namesFor("tests/integration/ci_test.ts", "tests/e2e/removed_test.ts"), []);
+  assert.deepEqual(await namesFor("plugins/ocf/resource.ts", "tests/interop/ocf/failover_test.ts"), ["ocf-failover"]);
+  assert.deepEqual(await namesFor("tests/lab/windows/inside/files_test.ts"), ["tests/lab/windows/source_test.ts"]);
+  assert.deepEqual(await namesFor("tests/integration/ci_test.ts", "tests/e2e/agents/removed_test.ts"), []);
 });
 
 Deno.test("ci: changed test files stay within the limits, and those that don't fit are named", async () => {
@@ -138,31 +138,34 @@ Deno.test("ci: changed test files stay within the limits, and those that don't f
 });
 
 const COMMIT = "git add -A && git -c user.name=test -c user.email=test@example.org commit -qm change";
-const COPY = `cp -r "${ROOT}.ci" . && mkdir -p plugins/ocf tests/bgp && echo a >plugins/ocf/a.ts`;
+const COPY = `cp -r "${ROOT}.ci" . && mkdir -p plugins/ocf tests/interop/bgp && echo a >plugins/ocf/a.ts`;
 const BRANCH = `git init -qb main && ${COMMIT} && git checkout -qb work`;
 
 Deno.test("ci: --touched sees commits, new files and removed ones, and refuses a path without an area", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const touchedAfter = async (change: string) =>
       (await listed(`${change} && .ci/labs --list --touched`, directory)).slice(1, -1);
     assert.deepEqual(await touchedAfter(`${COPY} && ${BRANCH}`), []);
     assert.deepEqual(await touchedAfter(`echo a >CHANGELOG.md && ${COMMIT}`), []);
-    assert.deepEqual(await touchedAfter(`echo a >tests/bgp/a_test.ts && ${COMMIT}`), ["tests/bgp/a_test.ts"]);
-    assert.deepEqual(await touchedAfter("rm plugins/ocf/a.ts"), ["ocf-failover", "tests/bgp/a_test.ts"]);
+    assert.deepEqual(await touchedAfter(`echo a >tests/interop/bgp/a_test.ts && ${COMMIT}`), [
+      "tests/interop/bgp/a_test.ts",
+    ]);
+    assert.deepEqual(await touchedAfter("rm plugins/ocf/a.ts"), ["ocf-failover", "tests/interop/bgp/a_test.ts"]);
     const { code, lines, err } = await bash("echo a >plugins/new.ts && .ci/labs --list --touched", [], directory);
     assert.deepEqual([code, lines], [2, []]);
     assert.match(err, /"plugins\/new.ts" .*\.ci\/cases\.sh/);
   }));
 
 Deno.test("ci: --touched goes on after a failed case, prints real and declared times, and fails", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const fakes = `begin() { scratch=$PWD/.git memory=$PWD/.git; }; needs() { :; }
-      deno() { echo "1 passed, 0 failed"; [[ $* != *tests/ocf/* ]]; }`;
-    const script = `${COPY} && echo "$1" >>.ci/lanes.sh && ${BRANCH} && touch plugins/ocf/b.ts tests/bgp/a_test.ts`;
+      deno() { echo "1 passed, 0 failed"; [[ $* != *tests/interop/ocf/* ]]; }`;
+    const script =
+      `${COPY} && echo "$1" >>.ci/lanes.sh && ${BRANCH} && touch plugins/ocf/b.ts tests/interop/bgp/a_test.ts`;
     const { code, lines, err } = await bash(`${script} && .ci/labs --touched`, [fakes], directory);
     assert.deepEqual([code, err, lines.at(-1)], [1, "", "3 passed, 1 failed"]);
     const timed = lines.flatMap((line) => /^ +\d+ s +\d+ s +(\S+)$/.exec(line)?.[1] ?? []);
-    assert.deepEqual(timed, ["build", "ocf-failover", "tests/bgp/a_test.ts", "total"]);
+    assert.deepEqual(timed, ["build", "ocf-failover", "tests/interop/bgp/a_test.ts", "total"]);
   }));
 
 Deno.test("ci: a lab or a commit that does not exist is named, and nothing runs", async () => {

@@ -1,5 +1,5 @@
 /**
- * Prepares the messages of real processes, files and sockets for the snapshots of `tests/wording.ts`.
+ * Prepares the messages of real processes, files and sockets for the snapshots of `tests/kit/wording.ts`.
  *
  * @module
  */

@@ -5,20 +5,20 @@ import { tooWide } from "../unit/cli/too_wide.ts";
 
 const PROGRAMS = {
   "task sim": "tests/sim/main.ts",
-  "task mutations": "tests/sim/mutations.ts",
-  "task mutants": "tests/mutation/main.ts",
-  "task explore": "tests/explore/main.ts",
-  "task lab": "tests/lab/main.ts",
-  "task lab:kernel": "tests/kernel/main.ts",
-  "task lab:systemd": "tests/systemd/main.ts",
-  "task lab:typos": "tests/typos/main.ts",
-  "task lab:services": "tests/services/main.ts",
-  "task lab:shapes": "tests/services/shapes/main.ts",
-  "task lab:campaign": "tests/services/shapes/campaign_main.ts",
-  "task lab:scorecard": "tests/services/scorecard/main.ts",
-  "task flood": "tests/flood/main.ts",
+  "task suite tests/sim/mutations": "tests/sim/mutations/main.ts",
+  "task suite tests/sim/random_mutations": "tests/sim/random_mutations/main.ts",
+  "task suite tests/sim/explore": "tests/sim/explore/main.ts",
+  "task suite tests/lab/network": "tests/lab/network/main.ts",
+  "task suite tests/lab/kernel": "tests/lab/kernel/main.ts",
+  "task suite tests/lab/systemd": "tests/lab/systemd/main.ts",
+  "task suite tests/lab/typos": "tests/lab/typos/main.ts",
+  "task suite tests/lab/services": "tests/lab/services/main.ts",
+  "task suite tests/lab/shapes": "tests/lab/shapes/main.ts",
+  "task suite tests/lab/campaign": "tests/lab/campaign/main.ts",
+  "task suite tests/lab/scorecard": "tests/lab/scorecard/main.ts",
+  "task suite tests/lab/flood": "tests/lab/flood/main.ts",
   "task demo": "sandbox/demo/main.ts",
-  "run -A tests/overload/main.ts": "tests/overload/main.ts",
+  "run -A tests/lab/overload/main.ts": "tests/lab/overload/main.ts",
 };
 
 async function run(file: string, option: string) {

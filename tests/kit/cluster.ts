@@ -1,6 +1,6 @@
 /**
  * Starts a cluster of real agents for a test or a lab. A `HostFactory` decides what a server is: a directory on
- * loopback (`loopback.ts`), or a network namespace (`tests/lab/server.ts`).
+ * loopback (`loopback.ts`), or a network namespace (`tests/lab/network/server.ts`).
  *
  * @module
  */

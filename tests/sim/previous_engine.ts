@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Engine } from "../../core/cluster/engine.ts";
-import { RELEASES, unpack } from "../releases/releases.ts";
+import { RELEASES, unpack } from "../e2e/releases/releases.ts";
 
 let loaded: Promise<typeof Engine> | undefined;
 

@@ -10,10 +10,10 @@ import { type DescribedProblem, describeProblem } from "../../core/messages/prob
 import type { World } from "../../core/simulation/world.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
-import { ScenarioRunner } from "../scenarios/scenario_runner.ts";
-import { parse } from "../scenarios/transcript.ts";
+import { ScenarioRunner } from "./scenarios/scenario_runner.ts";
+import { parse } from "./scenarios/transcript.ts";
 
-const here = new URL("../scenarios/", import.meta.url);
+const here = new URL("./scenarios/", import.meta.url);
 const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
 /** The interval at which a world is inspected, in simulated milliseconds. */

@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { textOf } from "../../core/simulation/trace.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
-import { hunt } from "./mutate.ts";
-import { CLAIM_RULE, MUTANTS } from "./mutants.ts";
+import { hunt } from "./mutations/mutate.ts";
+import { CLAIM_RULE, MUTANTS } from "./mutations/mutants.ts";
 import { weakVote } from "./weak_vote.ts";
 
 for (const kind of KINDS) {

@@ -1,7 +1,7 @@
 /** The histories end with all servers and groups up. Here some stay down, and the groups depend on each other. */
 import assert from "node:assert/strict";
 import { Random } from "../../core/simulation/random.ts";
-import { ScenarioRunner } from "../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "./scenarios/scenario_runner.ts";
 import { losePower } from "./power_loss.ts";
 
 const SEEDS = Number(Deno.env.get("BATON_SEEDS") ?? 60);

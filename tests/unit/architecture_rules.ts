@@ -288,10 +288,10 @@ const SLOW_HELPERS = ["tests/unit/agent/helpers.ts"];
  * themselves.
  */
 const SETS_VARIABLES = /\bDeno\s*\.\s*env\s*\.\s*(?:set|delete)\s*\(/g;
-const VARIABLES = "tests/environment/variables.ts";
+const VARIABLES = "tests/integration/environment/variables.ts";
 /** The tests that may use `VARIABLES`, because nothing else runs in their process meanwhile. */
 const ISOLATED_TESTS =
-  /^tests\/(?:environment|e2e|independent|protocols)\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
+  /^tests\/(?:integration\/environment|e2e\/agents|interop\/(?:independent|protocols))\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
 
 /**
  * Matches a duration that is formatted by hand. Only packages that can't import `core/base/durations.ts` may do that.

@@ -229,12 +229,12 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["core/cluster/a.ts", "problems.push({ key, message: `${key} is too long` });", /is a sentence/],
   ["core/agent/a.ts", `/** ${"What"} was seen, in one word. */`, /What begins a docstring/],
   ["plugins/a.ts", `/**\n * What a mirror needs.\n */`, /What begins a docstring/],
-  ["tests/lab/a.ts", `// ${"Who"}ever comes first, carries.`, /names nobody/],
+  ["tests/lab/network/a.ts", `// ${"Who"}ever comes first, carries.`, /names nobody/],
   ["sandbox/a.ts", `const os = new LinuxOs();`, /core\/os\/mod\.ts only/],
   ["tests/unit/os/a_test.ts", `await new Deno.Command("ls").output();`, /is not for tests\/unit/],
   ["tests/unit/aws/helpers.ts", `const sandbox = await startSandbox(vip);`, /is not for tests\/unit/],
   ["tests/integration/os/a_test.ts", `Deno.env.set("PATH", "");`, /one for all tests at once/],
-  ["tests/integration/os/a_test.ts", `import { withEnv } from "../../environment/variables.ts";`, /for themselves/],
+  ["tests/integration/os/a_test.ts", `import { withEnv } from "../environment/variables.ts";`, /for themselves/],
 ];
 
 Deno.test("architecture: each rule detects a violation", () => {
@@ -272,7 +272,7 @@ Deno.test("architecture: allowed code is not flagged", () => {
     ["core/agent/a.ts", `const verdict = {\n  status: "error",\n  message: "no monitor has it as target",\n};`],
     ["core/agent/a.ts", `record([warning({ kind: "key-unusable", message: wordsOf(error) })]);`],
     ["tests/integration/os/a_test.ts", `await new Deno.Command("ls").output();`],
-    ["tests/environment/os/a_test.ts", `import { withEnv } from "../variables.ts";`],
+    ["tests/integration/environment/os/a_test.ts", `import { withEnv } from "../variables.ts";`],
   ];
   for (const [path, source] of fine) assert.deepEqual(violations(path, source), []);
 });

@@ -48,7 +48,7 @@ function usedElsewhere(path: string, name: string, taken: Importers): boolean {
 
 /** The simulator counts as a program of its own, although it is in `tests`. */
 function isTest(path: string): boolean {
-  return path.startsWith("tests/") && !path.startsWith("tests/sim/");
+  return path.startsWith("tests/") && !/^tests\/sim\/(?:mutations\/)?[^/]+$/.test(path);
 }
 
 function noteImports(path: string, source: string, taken: Importers): void {

@@ -1,8 +1,8 @@
 /** Each rule of the oracle for faults of the EC2 API fails when it should, and only then. */
 import assert from "node:assert/strict";
-import { API_RULES } from "../services/shapes/api_rules.ts";
-import { failoversDue } from "../services/shapes/expectations.ts";
-import { parsePlan } from "../services/shapes/plan.ts";
+import { API_RULES } from "../lab/shapes/api_rules.ts";
+import { failoversDue } from "../lab/shapes/expectations.ts";
+import { parsePlan } from "../lab/shapes/plan.ts";
 
 const END_S = 80;
 const planOf = (steps) => parsePlan(`debian 12, 2 servers, simple, aws-vip; ${steps}`);

@@ -1,12 +1,12 @@
 /** The impact of an episode, its comparison with controls, their storage, and the drawn shapes. */
 import assert from "node:assert/strict";
-import { confirmed, couldBeWorse, differences } from "../services/shapes/comparison.ts";
-import { planUnder } from "../services/shapes/controls.ts";
-import { drawUnitsPlan } from "../services/shapes/draw.ts";
-import { shapeOf } from "../services/shapes/drawn_shapes.ts";
-import { impactOf, impactOfNoStart } from "../services/shapes/impact.ts";
-import { parsePlan, planText } from "../services/shapes/plan.ts";
-import { StoredControls } from "../services/shapes/stored_controls.ts";
+import { confirmed, couldBeWorse, differences } from "../lab/shapes/comparison.ts";
+import { planUnder } from "../lab/shapes/controls.ts";
+import { drawUnitsPlan } from "../lab/shapes/draw.ts";
+import { shapeOf } from "../lab/shapes/drawn_shapes.ts";
+import { impactOf, impactOfNoStart } from "../lab/shapes/impact.ts";
+import { parsePlan, planText } from "../lab/shapes/plan.ts";
+import { StoredControls } from "../lab/shapes/stored_controls.ts";
 
 const SEEDS = Array.from({ length: 200 }, (_, index) => index + 1);
 const NAMES = SEEDS.map((seed) => `drawn-${seed}`);

@@ -1,8 +1,8 @@
 /** Tests that the evaluation in the lab of real services enforces every target, and nothing beyond them. */
 import assert from "node:assert/strict";
-import { type Findings, judge, type Result } from "../services/judge.ts";
-import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../services/measures.ts";
-import { summary } from "../services/summary.ts";
+import { type Findings, judge, type Result } from "../lab/services/judge.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../lab/services/measures.ts";
+import { summary } from "../lab/services/summary.ts";
 
 const QUIET: Result = {
   service: "nginx",

@@ -1,8 +1,8 @@
-/** Each rule of the oracle fails when it should, and only then. `tests/services/shapes/sabotages.ts` shows it for real. */
+/** Each rule of the oracle fails when it should, and only then. `tests/lab/shapes/sabotages.ts` shows it for real. */
 import assert from "node:assert/strict";
-import { failoversDue } from "../services/shapes/expectations.ts";
-import { violationsOf } from "../services/shapes/oracle.ts";
-import { parsePlan } from "../services/shapes/plan.ts";
+import { failoversDue } from "../lab/shapes/expectations.ts";
+import { violationsOf } from "../lab/shapes/oracle.ts";
+import { parsePlan } from "../lab/shapes/plan.ts";
 
 const PAUSES = { toleratesMs: 6_000, pauses: true, warnsOfPower: false };
 const STOPS = { toleratesMs: 6_000, pauses: false, warnsOfPower: false };

@@ -1,14 +1,14 @@
 /** The plans of the matrix and the campaign, their shrinking, and the list of known failures. */
 import assert from "node:assert/strict";
-import { API_FAULTS } from "../services/shapes/api_faults.ts";
-import { SHAPES } from "../services/shapes/catalogue.ts";
-import { applies, drawAwsPlan, drawPlan, drawUnitsPlan } from "../services/shapes/draw.ts";
-import { knownFailures, verdictOf } from "../services/shapes/known.ts";
-import { cellOf, EVENTS, isStandard } from "../services/shapes/matrix.ts";
-import { ONLY_ON, parsePlan, planText, VERBS } from "../services/shapes/plan.ts";
-import { shrink } from "../services/shapes/shrink.ts";
-import { WINDOWS_SHAPES } from "../services/shapes/windows/catalogue.ts";
-import { WINDOWS_EVENTS, windowsCellOf } from "../services/shapes/windows/matrix.ts";
+import { API_FAULTS } from "../lab/shapes/api_faults.ts";
+import { SHAPES } from "../lab/shapes/catalogue.ts";
+import { applies, drawAwsPlan, drawPlan, drawUnitsPlan } from "../lab/shapes/draw.ts";
+import { knownFailures, verdictOf } from "../lab/shapes/known.ts";
+import { cellOf, EVENTS, isStandard } from "../lab/shapes/matrix.ts";
+import { ONLY_ON, parsePlan, planText, VERBS } from "../lab/shapes/plan.ts";
+import { shrink } from "../lab/campaign/shrink.ts";
+import { WINDOWS_SHAPES } from "../lab/shapes/windows/catalogue.ts";
+import { WINDOWS_EVENTS, windowsCellOf } from "../lab/shapes/windows/matrix.ts";
 
 const DRAWN = Array.from({ length: 200 }, (_, index) => drawPlan(index + 1));
 const ON_AWS = Array.from({ length: 100 }, (_, index) => drawAwsPlan(index + 1));

@@ -1,7 +1,7 @@
 /** The order of the scorecard's tries, and its tables. */
 import assert from "node:assert/strict";
-import { PAGES, rendered, sectionOf } from "../services/scorecard/pages.ts";
-import { TABLES, turnsOf, withRounds } from "../services/scorecard/tables.ts";
+import { PAGES, rendered, sectionOf } from "../lab/scorecard/pages.ts";
+import { TABLES, turnsOf, withRounds } from "../lab/scorecard/tables.ts";
 
 /** Each try takes a second longer than the one before. */
 function measured(table = TABLES.mirror) {
@@ -61,6 +61,6 @@ Deno.test("scorecard: the pages show the recorded results", async () => {
   for (const path of PAGES) {
     const page = await Deno.readTextFile(path);
     assert.match(page, /<!-- scorecard: /);
-    assert.equal(page, rendered(page), `run deno task lab:scorecard --render to renew ${path}`);
+    assert.equal(page, rendered(page), `run deno task suite tests/lab/scorecard --render to renew ${path}`);
   }
 });

@@ -64,7 +64,7 @@ const KEPT_NAMES = new Set([
 ]);
 
 /** The files that translate, test or list the names of earlier releases. */
-const OF_EARLIER_RELEASES = /\/compat\/|\/preview_\w+_test\.ts$|^tests\/releases\/|^docs\/upgrading\.md$/;
+const OF_EARLIER_RELEASES = /\/compat\/|\/preview_\w+_test\.ts$|^tests\/e2e\/releases\/|^docs\/upgrading\.md$/;
 
 const capital = (word: string) => word[0]!.toUpperCase() + word.slice(1);
 

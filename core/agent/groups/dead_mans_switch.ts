@@ -52,7 +52,7 @@
  *
  * A stall of the whole machine stops the switch too; it fires when the machine continues. Until then nothing runs here.
  * But from the end of the stall until the commands have finished, the address is still on the NIC and the service's
- * connections are still open. No program on the machine can do better; see `tests/lab/README.md`.
+ * connections are still open. No program on the machine can do better; see `tests/lab/network/README.md`.
  *
  * @module
  */

@@ -6,7 +6,7 @@ import type { GroupConfig, MonitorConfig } from "../../../core/config/config.ts"
 import type { Os } from "../../../core/os/os.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const quiet = { debug() {}, info() {}, warn() {} };

@@ -14,7 +14,7 @@ import { builtIns } from "../../../plugins/mod.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
 import { eventually, freePorts } from "../../unit/agent/helpers.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));

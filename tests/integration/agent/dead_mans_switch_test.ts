@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "../../../core/os/os.ts";
-import { eventually, FakeOs, group, quiet, resource, sleep } from "../../unit/agent/helpers.ts";
+import { eventually, FakeOs, group, quiet, resource } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 const TIMING = { pauseMs: 90, stopMs: 1_000 };

@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DirectoryWatch } from "../../../core/agent/state/directory_watch.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** Watches a directory that contains a lock file while `work` runs. */
 function watching(
   work: (dir: string, watch: DirectoryWatch, noted: Reason[], base: string) => Promise<void>,
 ): Promise<void> {
-  return inFolder(async (base) => {
+  return inDirectory(async (base) => {
     const dir = join(base, "state");
     await Deno.mkdir(dir);
     await Deno.writeTextFile(join(dir, "lock"), "");
@@ -71,7 +72,7 @@ Deno.test("directory watch: a directory that is not writable is reported", () =>
   }));
 
 Deno.test("directory watch: a probe file left by a killed agent is harmless", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     for (const name of ["lock", "probe"]) await Deno.writeTextFile(join(dir, name), "");
     const stop = new AbortController();
     const noted: Reason[] = [];

@@ -5,7 +5,7 @@ import { createImds } from "../../../core/aws/imds_client.ts";
 import { withIds } from "../../../core/aws/own_interfaces.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const AUTO = { eni: "eni-auto", vpc: "vpc-auto" };
 const OPTIONS = new Map([["server1", AUTO]]);
@@ -16,7 +16,7 @@ function configOf(stateDir: string, host: string): ClusterConfig {
 }
 
 Deno.test("discovery: the ENI and VPC IDs are cached for the server's own address, and for no other", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const topology = vipTopology();
     const sandbox = await startSandbox(topology);
     const endpoint = sandbox.env("server1").AWS_EC2_METADATA_SERVICE_ENDPOINT;

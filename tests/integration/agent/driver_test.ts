@@ -7,7 +7,8 @@ import { Engine } from "../../../core/cluster/engine.ts";
 import type { Command, Event, Output } from "../../../core/cluster/events.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { eventually, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";
+import { eventually, heartbeatOf } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 import { catchUp } from "../../../core/base/stalls.ts";
 

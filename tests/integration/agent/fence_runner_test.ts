@@ -5,9 +5,10 @@ import type { FenceConfig } from "../../../core/config/config.ts";
 import type { FenceContext, FencePlugin } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, sleep } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, FakeOs } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -5,7 +5,8 @@ import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions
 import type { Watchdog } from "../../../core/agent/power/watchdog.ts";
 import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import { down, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { eventually, FakeOs, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually, FakeOs } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const GUARDED = { type: "guarded", group: "g" };
 
@@ -77,7 +78,7 @@ Deno.test("a stop that interrupts the arming of a switch proceeds under that swi
 });
 
 Deno.test("the group's definition is stored for as long as the group is frozen", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const noted = async () => (await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name);
     await withOrders(
       recording([], ["app"]),
@@ -97,7 +98,7 @@ Deno.test("the group's definition is stored for as long as the group is frozen",
   }));
 
 Deno.test("a failure to store the definition is reported, and the group is frozen anyway", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const reported: JournalEvent[] = [];
     const extras = {
       frozen: new FrozenDefinitions(join(dir, "gone"), "server1"),

@@ -3,7 +3,8 @@ import type { GroupOrder } from "../../../core/agent/groups/group_orders.ts";
 import { retryDelayMs } from "../../../core/cluster/groups/retry_delay.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, recording, selfFencing, unabortable, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
+import { FakeOs, resource } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 timerTest("commands are executed in sequence and answered with their epoch", async () => {

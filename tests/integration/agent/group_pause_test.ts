@@ -7,9 +7,10 @@ import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import floatingIp from "../../../plugins/floating-ip/resource.ts";
 import service from "../../../plugins/service/resource.ts";
 import { selfFencing, up } from "../../unit/agent/group_orders_bench.ts";
-import { contextsOn, eventually, group, inFolder, resource } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, group, resource } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { programsEnded } from "../os/until.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const TIMING = { stopMs: 60_000, pauseMs: 60_000, killsFirst: true };
@@ -21,7 +22,7 @@ const on = (options) => ({
 });
 
 function whilePaused(work, marked = []) {
-  return inFolder(async (dir) => {
+  return inDirectory(async (dir) => {
     const [addresses, file] = [join(dir, "nics", "eth0", "addresses"), join(dir, "services", "db")];
     for (const directory of [addresses, join(dir, "services")]) await Deno.mkdir(directory, { recursive: true });
     await Deno.writeTextFile(file, "stopped");

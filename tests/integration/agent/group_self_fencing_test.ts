@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, recording, selfFencing, unabortable, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { eventually, FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
+import { eventually, FakeOs, resource } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 timerTest("a command that was superseded while it waited for the disk is not executed", async () => {

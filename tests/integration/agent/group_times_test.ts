@@ -7,7 +7,8 @@ import { startUpGroup } from "../../../core/agent/groups/group_startup.ts";
 import { InheritedSwitch } from "../../../core/agent/groups/inherited_switch.ts";
 import { powerMs } from "../../../core/cluster/stopping/stop_budget.ts";
 import { down, selfFencing, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { FakeOs, group, quiet, resource, sleep } from "../../unit/agent/helpers.ts";
+import { FakeOs, group, quiet, resource } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 const FORCED = { leaseMs: 8_300, pauseMs: 1_000, stopMs: 680, stopTimeMs: 0, killsFirst: true };

@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { line, withFile } from "./history_file.ts";
 import { masked, rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -23,7 +24,7 @@ function numbers(dir: string): number[] {
 const { signal } = new AbortController();
 
 Deno.test("history file: records are persisted when the agent stops, and can be read before that", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await withFile(dir, {}, async ({ file, problems }) => {
       for (let number = 1; number <= 1_200; number++) file.add(line(number));
       await eventually("it is written", async () => (await file.select({ limit: 2_000 }, signal)).length === 1_200);
@@ -34,7 +35,7 @@ Deno.test("history file: records are persisted when the agent stops, and can be 
   }));
 
 Deno.test("history file: the thread finds a group's changes in its own records and in those of other servers", () =>
-  inFolder((dir) =>
+  inDirectory((dir) =>
     withFile(dir, {}, async ({ file }) => {
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
       file.add({ ...line(1), event: { type: "reason", reason: online } });
@@ -57,7 +58,7 @@ Deno.test("history file: the thread finds a group's changes in its own records a
   ));
 
 Deno.test("history file: the thread builds an outage report from records, even without its file", () =>
-  inFolder((dir) =>
+  inDirectory((dir) =>
     withFile(dir, {}, async ({ file }) => {
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
       const records: HistoryRecord[] = [{ ...line(1), event: { type: "reason", reason: online } }];
@@ -70,7 +71,7 @@ Deno.test("history file: the thread builds an outage report from records, even w
   ));
 
 Deno.test("history file: a damaged file is set aside, and nothing new is lost", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await Deno.writeTextFile(join(dir, HISTORY_FILE), "garbage ".repeat(1_000));
     await withFile(dir, {}, async ({ file, aside }) => {
       file.add(line(1));
@@ -81,7 +82,7 @@ Deno.test("history file: a damaged file is set aside, and nothing new is lost", 
   }));
 
 Deno.test("history file: a file of another version is left alone, and records are queued until it is gone", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const path = join(dir, HISTORY_FILE);
     Store.open(dir).close();
     const ours = await Deno.readFile(path);
@@ -102,7 +103,7 @@ Deno.test("history file: a file of another version is left alone, and records ar
   }));
 
 Deno.test("history file: records are queued while it can't be written, and dropped ones are counted", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     // Put a directory in its place.
     await Deno.mkdir(join(dir, HISTORY_FILE));
     await withFile(dir, {}, async ({ file, problems }) => {
@@ -122,7 +123,7 @@ Deno.test("history file: records are queued while it can't be written, and dropp
   }));
 
 Deno.test("history file: without a thread, records are queued, and the agent still runs and stops", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const { Worker } = globalThis;
     // Simulates a process limit, because a real one does not apply to root.
     globalThis.Worker = class {
@@ -147,7 +148,7 @@ Deno.test("history file: without a thread, records are queued, and the agent sti
   }));
 
 Deno.test("history file: a thread that fails is replaced, and no record is lost", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const { Worker } = globalThis;
     globalThis.Worker = class extends Worker {
       constructor(_url: string | URL, options?: WorkerOptions) {
@@ -171,7 +172,7 @@ Deno.test("history file: a thread that fails is replaced, and no record is lost"
   }));
 
 Deno.test("history file: a full disk is reported, and the agent keeps running", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const limits = { maxBytes: 1e9, maxAgeMs: 1e12, fullBytes: 60_000 };
     await withFile(dir, { limits }, async ({ file, problems }) => {
       for (let number = 1; number <= 5_000; number++) file.add(line(number));
@@ -181,7 +182,7 @@ Deno.test("history file: a full disk is reported, and the agent keeps running", 
   }));
 
 Deno.test("history file: kill -9 during writing leaves an intact file without gaps", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const program = `
       import { Store } from ${JSON.stringify(new URL("../../../core/features/history/store.ts", import.meta.url).href)};
       const store = Store.open(${JSON.stringify(dir)});
@@ -217,7 +218,7 @@ Deno.test("history file: kill -9 during writing leaves an intact file without ga
   }));
 
 Deno.test("history file: records of the first seconds can be read both before and after they are written", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await withFile(dir, { firstMs: 200 }, async ({ file }) => {
       const read = async () => (await file.select({ limit: 10 }, signal)).map(({ number }) => number);
       file.add(line(1));

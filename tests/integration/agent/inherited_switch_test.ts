@@ -7,14 +7,16 @@ import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
-import { eventually, inFolder, sleep } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 import { stops } from "../os/plan.ts";
 
 const IDENTITY = { boot: "boot", digest: "digest" };
 
 for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   Deno.test(`an inherited switch (${shell}) follows the lease of the next agent, and fires when that ends`, () =>
-    inFolder(async (directory) => {
+    inDirectory(async (directory) => {
       const [stopped, switches] = [join(directory, "stopped"), new SwitchPidFiles(directory)];
       const first = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", stopped]], 1_000), shell));
       await switches.add("g", first.pid);

@@ -4,7 +4,7 @@ import { InstanceWatch } from "../../../core/agent/power/instance_watch.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { LastHeard } from "../../../core/cluster/queries.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
 import { eventually } from "../../unit/agent/helpers.ts";
 
 Deno.test("instances: an unknown ID hides no other, a failure drops stale states, and only terminated is passed on", async () => {

@@ -13,10 +13,11 @@ import {
 import { pack } from "../../../core/agent/interconnect/packet.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
-import { eventually, freePorts, heartbeatOf, manyGroups, sleep } from "../../unit/agent/helpers.ts";
+import { eventually, freePorts, heartbeatOf, manyGroups } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));

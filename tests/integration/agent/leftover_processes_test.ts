@@ -8,7 +8,9 @@ import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import script from "../../../plugins/script/resource.ts";
 import { endLeftovers, running } from "../os/leftover_processes.ts";
 import { down, up } from "../../unit/agent/group_orders_bench.ts";
-import { contextsOn, eventually, FakeOs, group, inFolder, resource, sleep } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, FakeOs, group, resource } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const RELEASED = { group: "g", server: "server1", mark: ":m:" };
 
@@ -52,7 +54,7 @@ async function halfStarted(
   stop: string,
   work: (orders: GroupOrders, reported: JournalEvent[], pids: ReadonlyMap<string, number>) => Promise<void>,
 ): Promise<void> {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const contexts = contextsOn(new SimulatedOs(dir, () => {}) as unknown as FakeOs);
     const start = `setsid sh -c 'echo $$ >"$1/pid"; exec sleep 30' stray "$1" & ` +
       'until test -s "$1/pid"; do sleep 0.05; done; exit 7';

@@ -3,7 +3,8 @@ import { type CheckTiming, MonitorRunner } from "../../../core/agent/monitors/mo
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, FakeOs, monitor } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 /** Runs a monitor until `count` verdicts are there. */

@@ -7,7 +7,8 @@ import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { trackProgram, watchPrograms } from "../../../core/os/programs.ts";
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, FakeOs, monitor } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 /** Returns checks that take a moment to end after an abort, and a record of their runs. */

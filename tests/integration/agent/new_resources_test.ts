@@ -4,7 +4,8 @@ import { NewResources } from "../../../core/agent/groups/new_resources.ts";
 import { type GroupState, newGroup } from "../../../core/cluster/groups/group_state.ts";
 import type { Peer } from "../../../core/cluster/protocol/peer.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
-import { group, inFolder, resource } from "../../unit/agent/helpers.ts";
+import { group, resource } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const [DB, APP] = [resource("db", {}), resource("app", {})];
 const WON = { g: { epoch: 1, holder: "server2", won: true, released: false } };
@@ -20,7 +21,7 @@ function seen(here: Partial<GroupState>, peer?: object) {
 }
 
 Deno.test("new resources: all are new in a new cluster, also after a restart, until they are online", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const config = configOf(dir, DB, APP, resource("explicit", {}, { explicitFinalAction: true }));
     await (await NewResources.open(config, {})).saved();
     const list = await NewResources.open(config, WON);
@@ -34,7 +35,7 @@ Deno.test("new resources: all are new in a new cluster, also after a restart, un
   }));
 
 Deno.test("new resources: none is new after an upgrade, but one that is added, retyped or added again is", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const list = await NewResources.open(configOf(dir, DB), WON);
     assert.deepEqual(list.exemptFromPowerAction, []);
     list.change(configOf(dir, DB, APP));
@@ -47,7 +48,7 @@ Deno.test("new resources: none is new after an upgrade, but one that is added, r
   }));
 
 Deno.test("new resources: another server counts only if it has the resource online", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const list = await NewResources.open(configOf(dir, DB), WON);
     list.change(configOf(dir, DB, APP));
     assert.ok(!list.observe(seen({}, { file: { running: "older" } })));
@@ -58,7 +59,7 @@ Deno.test("new resources: another server counts only if it has the resource onli
   }));
 
 Deno.test("new resources: a server that has lost its state learns from the others during startup cleanup", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const list = await NewResources.open(configOf(dir, DB), {});
     assert.ok(list.observe(seen({ phase: "sweeping" }, {})));
     await list.saved();

@@ -4,7 +4,8 @@ import { EXTENSIONS } from "../../../core/features/registry.ts";
 import { marked } from "../../../core/os/marked_processes.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
-import { idleSwitch, inFolder, quiet } from "../../unit/agent/helpers.ts";
+import { idleSwitch, quiet } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** A machine that only counts its dead man's switches. Real ones would outlive an agent that is abandoned. */
 export class Machine extends SimulatedOs {
@@ -32,7 +33,7 @@ export async function startOwnAgent(parts: Parts): Promise<Agent> {
  * Runs `work` in a new directory, then stops the agents that it started. Adds their last journal lines to any error.
  */
 export function withAgents(work: (dir: string) => Promise<void>): Promise<void> {
-  return inFolder(async (dir) => {
+  return inDirectory(async (dir) => {
     try {
       await work(dir);
     } catch (cause) {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { POWER_WINDOW_MS, PowerActions, PowerLog } from "../../../core/agent/power/power_actions.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { clause } from "../../../core/messages/why.ts";
 
 const asked = (by: string) => ({ kind: "asked-to-leave", by }) as const;
 
 Deno.test("power log: actions of the last hour survive a restart, and expire after the hour", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     let nowMs = Date.parse("2026-01-01T00:00:00Z");
     const wall = () => nowMs;
     const log = await PowerLog.open(dir, wall);
@@ -26,7 +26,7 @@ Deno.test("power log: actions of the last hour survive a restart, and expire aft
 });
 
 Deno.test("power log: a clock that was set back causes no wait of more than an hour", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     let nowMs = Date.parse("2030-01-01T00:00:00Z");
     const wall = () => nowMs;
     await (await PowerLog.open(dir, wall)).recordAction("reboot");
@@ -39,7 +39,7 @@ Deno.test("power log: a clock that was set back causes no wait of more than an h
 });
 
 Deno.test("power log: a torn file counts as empty, and can be written again", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     for (const text of ['[{"time":"2026-', '[{"time":"yesterday","action":"reboot"}]', "7"]) {
       await Deno.writeTextFile(join(dir, "power.json"), text);
       const log = await PowerLog.open(dir);
@@ -51,7 +51,7 @@ Deno.test("power log: a torn file counts as empty, and can be written again", as
 });
 
 Deno.test("power log: a watcher is notified when actions expire", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     let nowMs = Date.parse("2026-01-01T00:00:00Z");
     const log = await PowerLog.open(dir, () => nowMs);
     await log.recordAction("reboot");
@@ -72,7 +72,7 @@ Deno.test("power log: a watcher is notified when actions expire", async () => {
 });
 
 Deno.test("power action: a counted one is persisted first, an uncounted one is not, and a hanging disk delays nothing", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const log = await PowerLog.open(dir);
     const done: string[] = [];
     const os = {

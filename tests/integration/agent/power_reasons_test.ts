@@ -5,8 +5,8 @@ import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { PowerActions, PowerLog } from "../../../core/agent/power/power_actions.ts";
 import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
 import { messageOf } from "../../../core/messages/journal.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
-import { wordingOf } from "../../wording.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const WHY = {
@@ -22,7 +22,7 @@ async function reported(dir: string, signal = new AbortController().signal): Pro
 }
 
 Deno.test("power reasons: an agent's reason is kept until the next agent has had time to store it", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await new PowerReasons(dir, "server1").save("reboot", WHY);
     const lines = await reported(dir, AbortSignal.abort());
     assert.match(lines.join(), /^The agent ordered a reboot of server1 at .*ctl ended with status 5: busy/);
@@ -31,7 +31,7 @@ Deno.test("power reasons: an agent's reason is kept until the next agent has had
   }));
 
 Deno.test("power reasons: a switch's reason is read even if it is incomplete, or others are unreadable", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const files = new SwitchPidFiles(dir);
     const text =
       "format 1\naction shutdown\nresource db\ncommand ctl\nstatus 7\nstderr lock\nstderr held\nresource ip\ncom";
@@ -44,7 +44,7 @@ Deno.test("power reasons: a switch's reason is read even if it is incomplete, or
   }));
 
 Deno.test("power reasons: a disk that hangs or fails does not prevent the action", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const done: string[] = [];
     const os = { power: (action: string) => Promise.resolve(void done.push(action)) };
     for (const save of [() => new Promise<void>(() => {}), () => Promise.reject(new Error("full"))]) {

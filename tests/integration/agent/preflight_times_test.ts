@@ -10,7 +10,9 @@ import type { ClusterConfig } from "../../../core/config/config.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { eventually, inFolder, quiet, sleep } from "../../unit/agent/helpers.ts";
+import { eventually, quiet } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const plugins = pluginLoader({ builtIns, dropInDirs: [] });
 
@@ -20,7 +22,7 @@ function withRunner(
   parts: (config: ClusterConfig) => Partial<PreflightRunnerParts>,
   work: (runner: PreflightRunner) => Promise<void>,
 ): Promise<void> {
-  return inFolder(async (dir) => {
+  return inDirectory(async (dir) => {
     const path = join(dir, "cluster.yaml");
     await Deno.writeTextFile(
       path,

@@ -4,7 +4,8 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { StateFile, storedState } from "../../../core/agent/state/state_file.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { FILES, OWNER, recall, stateOf, using } from "./state_files.ts";
 
 const [LATEST, BEFORE] = FILES;
@@ -45,7 +46,7 @@ const put = (dir: string, name: string, text: string) => Deno.writeTextFile(join
 const textIn = (dir: string, name: string) => Deno.readTextFile(join(dir, name));
 
 Deno.test("the preview's first file is the saved state, with or without a second, and reading changes neither", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const whole = { state: translated(3), remembers: true, warnings: [] };
     await put(dir, LATEST, previewText(3));
     assert.deepEqual(await recall(dir), whole);
@@ -56,7 +57,7 @@ Deno.test("the preview's first file is the saved state, with or without a second
   }));
 
 Deno.test("the preview's second file may lack a vote, so it is not trusted, even at the next start", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await put(dir, LATEST, previewText(3).replace('"epoch":3', '"epoch":4'));
     await put(dir, BEFORE, previewText(2));
     assert.match((await storedState(dir, OWNER)).damage.join(), /state\.json is corrupt/);
@@ -67,7 +68,7 @@ Deno.test("the preview's second file may lack a vote, so it is not trusted, even
   }));
 
 Deno.test("the first write replaces the file that the preview would read, and breaks a link between the two", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await put(dir, LATEST, previewText(3));
     await Deno.link(join(dir, LATEST), join(dir, BEFORE));
     // An agent that ends at once has no time for the second copy.
@@ -85,7 +86,7 @@ Deno.test("the first write replaces the file that the preview would read, and br
   }));
 
 Deno.test("a state that the preview wrote on another instance is not trusted", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await put(dir, LATEST, previewText(3, {}, "i-0000000a"));
     for (const [instance, remembers] of [["i-0000000a", true], ["i-0000000b", false]] as const) {
       const file = await StateFile.open(dir, OWNER, () => ({ instance }));
@@ -94,7 +95,7 @@ Deno.test("a state that the preview wrote on another instance is not trusted", (
   }));
 
 Deno.test("the preview's state is refused if it is another server's, or has an unknown part", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await put(dir, LATEST, previewText(3).replace('"server":"server1"', '"server":"server2"'));
     await assert.rejects(recall(dir), /belongs to server server2/);
     await put(dir, LATEST, previewText(3, { oaths: { g: 1 } }));
@@ -102,7 +103,7 @@ Deno.test("the preview's state is refused if it is another server's, or has an u
   }));
 
 Deno.test("a group that the preview stopped by itself is not mistaken for one that an operator stopped", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const authors = {
       "Zoë": "Zoë",
       "the failback policy": { kind: "failback" },

@@ -9,9 +9,10 @@ import { readLogins } from "../../../core/os/linux/logins.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { down, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { eventually, FakeOs, inFolder, resource } from "../../unit/agent/helpers.ts";
+import { eventually, FakeOs, resource } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const signal = new AbortController().signal;
 const ignore = lacks("the members of resources", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
@@ -25,7 +26,7 @@ const daemon = (body = "") =>
   '>/dev/null 2>&1; until [ -s "$1/up" ]; do sleep 0.02; done';
 
 function withScripts(scripts, work) {
-  return inFolder(async (dir) => {
+  return inDirectory(async (dir) => {
     const [mark, reported, os] = [markOf(dir, "server1", "g"), [] as JournalEvent[], machine()];
     const resources = scripts.map(({ name, start, stop = "true", ...more }) => {
       const options = { start: ["sh", "-c", start, name, dir], stop: ["sh", "-c", stop, name, dir] };
@@ -147,7 +148,7 @@ test("a kill without a scan ends one resource, or the group", [
 });
 
 Deno.test("process tracking: a login session without a tag belongs to a resource only by its label", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     for (const [id, label] of [["c1", "DESKTOP=baton:m:db\n"], ["c2", ""], ["3", "DESKTOP=gnome\n"]]) {
       await Deno.writeTextFile(join(dir, id), `UID=105\nSCOPE=session-${id}.scope\n${label}`);
     }
@@ -203,7 +204,7 @@ Deno.test({
 });
 
 Deno.test("process tracking: only login sessions with running processes count", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     for (const [name, populated] of [["session-c1.scope", 1], ["session-c2.scope", 0], ["user@105.service", 1]]) {
       const directory = join(dir, "user.slice", "user-105.slice", name as string);
       await Deno.mkdir(directory, { recursive: true });

@@ -7,8 +7,10 @@ import type { RecoveryTarget } from "../../../core/cluster/spec.ts";
 import type { MonitorConfig, RecoveryScripts as Scripts } from "../../../core/config/config.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { eventually, inFolder, monitor, sleep } from "../../unit/agent/helpers.ts";
-import { wordingOf } from "../../wording.ts";
+import { eventually, monitor } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -33,7 +35,7 @@ const sh = (text: string, ...args: string[]) => ({
 });
 
 Deno.test("recovery scripts: a script gets its context in variables, under Baton's names and the guide's", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const out = join(dir, "out");
     const dump = sh('env | grep -E "^(BATON|CLP)_" | sort >"$0"', out);
     const { answers, order } = bench({ script: dump, reactivation: dump, failover: dump, finalAction: dump });
@@ -82,7 +84,7 @@ Deno.test("recovery scripts: a failure names the program and its last output, or
 });
 
 Deno.test("recovery scripts: one that takes too long is killed with its children", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const pids = join(dir, "pids");
     const script = { ...sh('sleep 30 & echo $! $$ >"$0"; wait', pids), timeoutMs: 300 };
     const { answers, order } = bench({ script });
@@ -96,7 +98,7 @@ Deno.test("recovery scripts: one that takes too long is killed with its children
 });
 
 Deno.test("recovery scripts: self-fencing of their group aborts them, even one that has yet to begin", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const pids = join(dir, "pids");
     const script = sh('sleep 30 & echo $! $$ >"$0"; wait', pids);
     const { runner, answers, order } = bench({ script }, { kind: "all-groups" });

@@ -18,11 +18,12 @@ import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import { eventually, freePorts, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";
+import { eventually, freePorts, heartbeatOf } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { narrowPath } from "./two_agents.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { masked } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));

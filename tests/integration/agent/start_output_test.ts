@@ -4,7 +4,7 @@ import { StartOutputs } from "../../../core/agent/groups/start_output.ts";
 import { type Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 
 Deno.test("the last output lines of a start are kept until the next one, without cursor control sequences", async () => {
   await using bench = await createBench();

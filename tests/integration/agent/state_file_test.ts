@@ -4,14 +4,15 @@ import fc from "fast-check";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { withSlowSyncs } from "../../unit/agent/slow_syncs.ts";
 import type { MachineFacts } from "../../../core/os/os.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { FILES, OWNER, recall, saveThree, stateOf, using } from "./state_files.ts";
-import "../../property_seed.ts";
+import "../../kit/property_seed.ts";
 import { masked, rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -27,7 +28,7 @@ async function saveUneven(dir: string): Promise<{ latest: string; before: string
 }
 
 Deno.test("a first start has no saved state and reports no problem", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     assert.deepEqual(await recall(join(dir, "deep", "new")), {
       state: emptyDurableState(),
       remembers: false,
@@ -36,13 +37,13 @@ Deno.test("a first start has no saved state and reports no problem", () =>
   }));
 
 Deno.test("what was saved last is recalled", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await saveThree(dir);
     assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, warnings: [] });
   }));
 
 Deno.test("a state that is shorter than those before leaves nothing of them in its file", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await saveThree(dir);
     const shorter = emptyDurableState();
     await using(dir, async (file) => {
@@ -54,7 +55,7 @@ Deno.test("a state that is shorter than those before leaves nothing of them in i
   }));
 
 Deno.test("if the two files differ, the later state is used", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await saveUneven(dir);
     assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, warnings: [] });
   }));
@@ -62,7 +63,7 @@ Deno.test("if the two files differ, the later state is used", () =>
 Deno.test("a state is written to the file that does not have the latest, so an interrupted write loses nothing", async () => {
   await fc.assert(
     fc.asyncProperty(fc.double({ min: 0, max: 0.999, noNaN: true }), (part) =>
-      inFolder(async (dir) => {
+      inDirectory(async (dir) => {
         const { latest, before } = await saveUneven(dir);
         const bytes = await Deno.readFile(latest);
         await Deno.writeFile(before, bytes.subarray(0, Math.floor(bytes.length * part)));
@@ -86,7 +87,7 @@ Deno.test("a changed byte anywhere in either file is never mistaken for the save
       fc.nat(),
       fc.integer({ min: 1, max: 255 }),
       (name, at, change) =>
-        inFolder(async (dir) => {
+        inDirectory(async (dir) => {
           await saveThree(dir);
           const bytes = await Deno.readFile(join(dir, name));
           bytes[at % bytes.length]! ^= change;
@@ -105,7 +106,7 @@ Deno.test("a changed byte anywhere in either file is never mistaken for the save
 });
 
 Deno.test("damage that no interrupted write explains may hide a later state, so the state is loaded but not trusted", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     for (const text of ["null", "7", "[]", "{}", '{"format":"2"}']) {
       await saveThree(dir);
       await Deno.writeTextFile(join(dir, "state.json"), text);
@@ -122,7 +123,7 @@ Deno.test("damage that no interrupted write explains may hide a later state, so 
   }));
 
 Deno.test("with both files torn no state is trusted, and both files are named", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await saveThree(dir);
     for (const name of FILES) await Deno.writeTextFile(join(dir, name), "{");
     const { state, remembers, warnings } = await recall(dir);
@@ -132,14 +133,14 @@ Deno.test("with both files torn no state is trusted, and both files are named", 
   }));
 
 Deno.test("the very first state survives a crash right after it was synced", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await using(dir, (file) => file.save(stateOf(1)));
     assert.deepEqual([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), ["lock", "state.json"]);
     assert.deepEqual(await recall(dir), { state: stateOf(1), remembers: true, warnings: [] });
   }));
 
 Deno.test("a failed write keeps the previous state, and is reported", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const { latest, before } = await saveUneven(dir);
     await using(dir, async (file) => {
       await file.load();
@@ -153,7 +154,7 @@ Deno.test("a failed write keeps the previous state, and is reported", () =>
   }));
 
 Deno.test("the state of another server, or of another cluster, is refused with both names", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await saveThree(dir);
     for (const owner of [{ cluster: "c", server: "server2" }, { cluster: "d", server: "server1" }]) {
       await assert.rejects(
@@ -166,7 +167,7 @@ Deno.test("the state of another server, or of another cluster, is refused with b
   }));
 
 Deno.test("a state counts as saved once its file is synced, and the first one once the directory is synced too", () =>
-  inFolder((dir) =>
+  inDirectory((dir) =>
     withSlowSyncs((ended) =>
       using(dir, async (file) => {
         for (const [epoch, data, directory] of [[1, 1, 1], [2, 2, 2], [3, 3, 2]] as const) {
@@ -178,7 +179,7 @@ Deno.test("a state counts as saved once its file is synced, and the first one on
   ));
 
 Deno.test("a second agent with the same directory is refused while the first runs", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const first = await StateFile.open(dir, OWNER);
     await wording(t, masked(await rejectionOf(StateFile.open(dir, OWNER))));
     first.close();
@@ -186,7 +187,7 @@ Deno.test("a second agent with the same directory is refused while the first run
   }));
 
 Deno.test("an agent in another process locks its directory until it dies, however it dies", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const module = new URL("../../../core/agent/state/state_file.ts", import.meta.url).href;
     const child = new Deno.Command(Deno.execPath(), {
       args: [
@@ -216,7 +217,7 @@ Deno.test({
   name: "nobody else can read the state",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const directory = join(dir, "state");
       await saveThree(directory);
       assert.equal((await Deno.stat(directory)).mode! & 0o777, 0o700);
@@ -227,7 +228,7 @@ Deno.test({
 });
 
 Deno.test("the error for a directory that can't be created names it and the remedy", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await Deno.writeTextFile(join(dir, "file"), "");
     await assert.rejects(
       StateFile.open(join(dir, "file"), OWNER),
@@ -240,7 +241,7 @@ Deno.test({
     "a write that a slow disk still holds keeps the next agent out, and nothing is written after the folder was let go",
   ignore: Deno.build.os === "windows",
   fn: (t) =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const first = await StateFile.open(dir, OWNER);
       await first.save(stateOf(1));
       await eventually("the other file", () => Deno.stat(join(dir, FILES[1])).then(() => true, () => false));
@@ -265,7 +266,7 @@ Deno.test({
 });
 
 Deno.test("a state that came with an image, a snapshot or a replaced volume is not trusted until one is written here", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const on = async <T>(facts: MachineFacts, work: (file: StateFile) => Promise<T>): Promise<T> => {
       const file = await StateFile.open(dir, OWNER, () => facts);
       try {
@@ -309,7 +310,7 @@ Deno.test("a state that came with an image, a snapshot or a replaced volume is n
   }));
 
 Deno.test("a state that was written without machine identifiers is trusted on any machine", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await using(dir, (file) => file.save(stateOf(1)));
     const file = await StateFile.open(dir, OWNER, () => ({ instance: "i-0aaaaaaaa", volumes: ["v1"] }));
     assert.equal((await file.load()).remembers, true);
@@ -320,7 +321,7 @@ Deno.test({
   name: "a directory that others may write to is refused, with its owner, its mode and the fix",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const directory = join(dir, "state");
       await Deno.mkdir(directory);
       await Deno.chmod(directory, 0o777);
@@ -342,7 +343,7 @@ Deno.test({
   name: "a symbolic link that was planted in the directory is never followed",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const [directory, victim] = [join(dir, "state"), join(dir, "victim")];
       await Deno.mkdir(directory);
       await Deno.writeTextFile(victim, "mine", { mode: 0o644 });
@@ -365,7 +366,7 @@ Deno.test({
   name: OTHERS,
   ignore: Deno.build.os === "windows" || lacks(OTHERS, "root", Deno.uid() === 0),
   fn: () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const path = join(dir, "state.json");
       await Deno.writeTextFile(path, "{}", { mode: 0o600 });
       await Deno.chown(path, 4_242, 4_242);

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { StateError } from "../../../core/agent/state/state_directory.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { FILES, recall, saveThree, stateOf } from "./state_files.ts";
 import { masked } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -26,7 +26,7 @@ async function rewrite(path: string, change: (state: Record<string, unknown>) =>
 }
 
 Deno.test("the state of another version is refused with both versions, and nothing changes", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const [first, second] = FILES.map((name) => join(dir, name)) as [string, string];
     const refused = async (facts: RegExp) => {
       const before = contentOf(dir);
@@ -64,7 +64,7 @@ Deno.test("the state of another version is refused with both versions, and nothi
   }));
 
 Deno.test("a field that this version does not know does no harm while it is empty", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await saveThree(dir);
     for (const name of FILES) await rewrite(join(dir, name), (state) => state.promises = {});
     assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, warnings: [] });

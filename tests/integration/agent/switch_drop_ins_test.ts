@@ -8,7 +8,8 @@ import { DropIns } from "../../../core/drop_ins/drop_ins.ts";
 import { exec } from "../../../core/os/exec.ts";
 import type { Os, SwitchPlan } from "../../../core/os/os.ts";
 import { DEFAULT_SETTINGS } from "../../../core/plugin/settings.ts";
-import { FakeOs, group, inFolder, quiet, resource } from "../../unit/agent/helpers.ts";
+import { FakeOs, group, quiet, resource } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const signal = new AbortController().signal;
 
@@ -46,18 +47,18 @@ async function stopWith(dir: string, body: string) {
 }
 
 Deno.test("the switch's command calls deactivate with the options, which are in no argument", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const body = 'await c.files.write(c.folder + "/said", [c.name, c.reason, c.options.password].join())';
     assert.equal((await stopWith(dir, body)).status, 0);
     assert.equal(await Deno.readTextFile(join(dir, "flag", "said")), "app,emergency-stop,hunter2");
   }));
 
 Deno.test("the drop-in has its usual permissions there, and its failure is that of the command", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const { status, stderr } = await stopWith(dir, 'await Deno.writeTextFile(c.folder + "/../outside", "")');
     assert.deepEqual([status, existsSync(join(dir, "outside"))], [1, false]);
     assert.match(stderr, /outside/);
   }));
 
 Deno.test("a guard without commands opts out", () =>
-  inFolder(async (dir) => assert.equal(await planOf(dir, "deactivate() {}, guard: () => []"), undefined)));
+  inDirectory(async (dir) => assert.equal(await planOf(dir, "deactivate() {}, guard: () => []"), undefined)));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { SWITCH_NAME } from "../../../core/os/switch_lines.ts";
-import { sleep } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
 async function withFiles(work: (files: SwitchPidFiles, dir: string) => Promise<void>): Promise<void> {

@@ -4,7 +4,8 @@ import { TieBreakers } from "../../../core/agent/votes/tie_breakers.ts";
 import { info, type Reason, warning } from "../../../core/cluster/reasons.ts";
 import type { QuorumConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, sleep, tieBreaker } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, FakeOs, tieBreaker } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 interface Answer {

@@ -6,7 +6,8 @@ import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import assert from "node:assert/strict";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
-import { eventually, sleep } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { DETECTION_MS, pair, type Server } from "./two_agents.ts";
 
 /** Enough polls, 100 ms apart, to outlast the detection time. */

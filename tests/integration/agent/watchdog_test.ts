@@ -7,9 +7,11 @@ import type { Os } from "../../../core/os/os.ts";
 import { WatchdogDevice } from "../../../core/os/watchdog.ts";
 import { Lateness } from "../../../sandbox/demo/lateness.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
-import { eventually, inFolder, sleep } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 import { masked, rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const TIMING = TIMING_PRESETS.standard;
@@ -30,7 +32,7 @@ async function withWatchdog(
   }) => Promise<void>,
   config = CONFIG,
 ) {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const fake = await FakeWatchdog.make(dir, facts);
     const reported: JournalEvent[] = [];
     const clock = { nowMs: 0 };
@@ -182,7 +184,7 @@ for (
 }
 
 Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is validated", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 0,
@@ -199,7 +201,7 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
   }));
 
 Deno.test("watchdog: without the device the agent refuses to start or only warns, as configured", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const reported: JournalEvent[] = [];
     const ports = {
       nowMs: () => 0,
@@ -233,7 +235,7 @@ Deno.test("watchdog: with --no-power the device is not even inspected, and that 
 });
 
 Deno.test("watchdog: a device that was taken meanwhile keeps a group from going up, unless it is not required", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const reported: JournalEvent[] = [];
     const ports = {
       nowMs: () => 0,
@@ -256,7 +258,7 @@ Deno.test("watchdog: a device that was taken meanwhile keeps a group from going 
 const AGENT = fileURLToPath(new URL("./watched_agent.ts", import.meta.url));
 
 Deno.test("watchdog: a real agent feeds it on its own wake-ups, not while hung or dead, and stops it on a graceful exit", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const fake = await FakeWatchdog.make(dir, { timeout: "1" });
     const path = await fake.pipe();
     const agent = new Deno.Command(Deno.execPath(), {
@@ -312,7 +314,7 @@ Deno.test("watchdog: a real agent feeds it on its own wake-ups, not while hung o
   }));
 
 Deno.test("watchdog: under a long lease it is fed only while its reset would come before the detection time", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const fake = await FakeWatchdog.make(dir, { timeout: "4" });
     let nowMs = 0;
     const watchdog = new Watchdog(CONFIG, TIMING, fake.device(), {
@@ -335,7 +337,7 @@ Deno.test("watchdog: under a long lease it is fed only while its reset would com
   }));
 
 Deno.test("watchdog: a lease that becomes shorter does not starve it", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const fake = await FakeWatchdog.make(dir, { timeout: "4" });
     let [nowMs, leaseMs] = [0, 8_300];
     const watchdog = new Watchdog(CONFIG, TIMING, fake.device(), {
@@ -370,7 +372,7 @@ Deno.test("watchdog: it is fed at once when a group is fenced, and follows the l
   }));
 
 Deno.test("watchdog: a missing softdog is loaded only if the boot should have loaded it", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await FakeWatchdog.make(dir, { timeout: "4" });
     const [dev, modprobe] = [`${dir}/dev`, `${dir}/modprobe`];
     await Deno.remove(`${dev}/watchdog`);

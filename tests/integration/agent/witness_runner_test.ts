@@ -7,10 +7,11 @@ import type { Event, WitnessOutcome, WitnessRecord } from "../../../core/cluster
 import type { WitnessConfig } from "../../../core/config/config.ts";
 import type { WitnessPlugin } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { contextsOn, eventually, FakeOs, sleep } from "../../unit/agent/helpers.ts";
+import { contextsOn, eventually, FakeOs } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { MAX_COUNT, MAX_PROMISE_MS } from "../../../core/cluster/numbers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
-import "../../property_seed.ts";
+import "../../kit/property_seed.ts";
 
 const RECORD: WitnessRecord = {
   epoch: 3,

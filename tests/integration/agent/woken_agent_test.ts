@@ -4,7 +4,8 @@ import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import { DOWN } from "../../../core/os/switch_lines.ts";
 import { recording, selfFencing, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { FakeOs, inFolder } from "../../unit/agent/helpers.ts";
+import { FakeOs } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { onCatchUp } from "../../../core/base/stalls.ts";
 
 /** Returns whether, after these steps, self-fencing succeeds although the stop commands hang. */
@@ -17,7 +18,7 @@ async function succeeds(
       new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason), { once: true })),
   });
   let succeeded = false;
-  await inFolder(async (directory) => {
+  await inDirectory(async (directory) => {
     const [os, switches, fired] = [new FakeOs(), new SwitchPidFiles(directory), Promise.withResolvers<void>()];
     await withOrders(
       [...recording([], ["ip"], more), ...resources],

@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import monitor from "../../../plugins/aws-az.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
-import { accessTo } from "../../conformance/sandbox_access.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
+import { accessTo } from "../conformance/sandbox_access.ts";
 
 Deno.test("s3: a write has the checksum that a bucket with Object Lock wants", async () => {
   await using bench = await createSandboxBench(vipTopology());

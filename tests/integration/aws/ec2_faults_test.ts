@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { eipTopology } from "../../../sandbox/mod.ts";
 import { faultOf, withBench } from "./helpers.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

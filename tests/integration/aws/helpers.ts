@@ -9,8 +9,8 @@ import type { Ec2 } from "../../../core/aws/ec2.ts";
 import { Ec2Sdk, type Ec2SdkSettings } from "../../../core/aws/ec2_sdk.ts";
 import type { AwsInstead } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { accessTo } from "../../conformance/sandbox_access.ts";
-import { withEnv } from "../../environment/variables.ts";
+import { accessTo } from "../conformance/sandbox_access.ts";
+import { withEnv } from "../environment/variables.ts";
 import { type Sandbox, type SandboxOptions, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 
 /** The arguments of a test. */

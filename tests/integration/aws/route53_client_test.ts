@@ -5,7 +5,7 @@ import "../../../core/aws/sdk_route53.ts";
 import { type HostedZone, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
 import { faultOf } from "./helpers.ts";
-import { accessTo } from "../../conformance/sandbox_access.ts";
+import { accessTo } from "../conformance/sandbox_access.ts";
 
 const ZONE = "Z0000000000000000001";
 const NAME = "db.example.com.";

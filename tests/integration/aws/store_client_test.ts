@@ -7,9 +7,9 @@ import "../../../core/aws/sdk_dynamodb.ts";
 import "../../../core/aws/sdk_s3.ts";
 import { ServiceSdk } from "../../../core/aws/service_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { accessWithStaticKeys } from "../../conformance/sandbox_access.ts";
+import { accessWithStaticKeys } from "../conformance/sandbox_access.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const imds: Imds = {

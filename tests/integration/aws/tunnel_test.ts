@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
 import { proxySettings } from "../../../core/aws/proxy_settings.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { certificates } from "../plugins/certificates.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -64,7 +64,7 @@ Deno.test("a tunnel is rejected if the proxy sends data after its response heade
 });
 
 Deno.test("an HTTPS proxy is verified with the private CA", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const { cert, key } = await certificates(directory);
     using listener = Deno.listenTls({ hostname: "127.0.0.1", port: 0, cert, key });
     const served = (async () => {

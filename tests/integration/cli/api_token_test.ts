@@ -7,7 +7,7 @@ import { hashesPath, hashOf, writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { agentOf } from "../../unit/http/endpoint.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

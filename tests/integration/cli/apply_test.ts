@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { ApplyOutcome } from "../../../core/features/apply/coordinator.ts";
 import { main } from "../../../core/app/main.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const EXAMPLE = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/vip.yaml", import.meta.url)));

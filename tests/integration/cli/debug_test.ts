@@ -8,7 +8,7 @@ import { writeToken } from "../../../core/http/tokens.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { tooWide } from "../../unit/cli/too_wide.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

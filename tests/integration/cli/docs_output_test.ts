@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory as inFolder } from "../../kit/directory.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
 import { type MASKS, samplesIn, shows } from "../../unit/docs_samples.ts";
 import { withSimulated } from "./simulated_agent.ts";
@@ -88,16 +88,16 @@ const CHECKS: Readonly<Record<string, Check>> = {
 
 /** The samples that are not checked here: the page, how the command or else the block begins, and the reason. */
 const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])[] = [
-  ["docs/testing.md", "baton simulate ", "tests/scenarios/slow/simulate_test.ts runs it"],
+  ["docs/testing.md", "baton simulate ", "tests/sim/scenarios/slow/simulate_test.ts runs it"],
   ["docs/quick-start.md", "aws ", "output of the AWS CLI"],
   ["docs/quick-start.md", "curl -sI http://10.1.0.20/", "output of nginx"],
   ["docs/quick-start.md", "while sleep 1; do curl", "output of curl"],
-  ["README.md", "port443 ", "tests/systemd/reload_test.ts runs it"],
+  ["README.md", "port443 ", "tests/lab/systemd/reload_test.ts runs it"],
   ["README.md", "clients\n", "a diagram"],
   ["docs/architecture.md", "app ", "a diagram"],
   ["docs/safety.md", "(lease + pause + stop)", "a formula"],
   ["docs/checks.md", "check: {", "configuration"],
-  ["docs/redis.md", "user baton ", "configuration of Redis, which tests/protocols/redis_server.ts uses"],
+  ["docs/redis.md", "user baton ", "configuration of Redis, which tests/interop/protocols/redis_server.ts uses"],
   ["docs/migrating.md", "vrrp_script", "configuration of keepalived"],
   ["docs/plugins.md", '{"status"', "output of the reader's script"],
 ];

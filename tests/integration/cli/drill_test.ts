@@ -8,7 +8,7 @@ import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { RecordedCluster } from "../../unit/history/recorded.ts";
-import { untilClosed } from "../../until_closed.ts";
+import { untilClosed } from "../../kit/until_closed.ts";
 
 const DRILL_REQUEST: DrillParams = {
   group: "web",

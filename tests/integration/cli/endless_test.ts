@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Store } from "../../../core/features/history/store.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
-import { batonCommand } from "../../baton.ts";
+import { batonCommand } from "../../kit/baton.ts";
 
 /** A command that has not exited by then counts as hanging. */
 const EXIT_TIMEOUT_MS = 20_000;

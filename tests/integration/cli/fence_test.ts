@@ -10,7 +10,7 @@ import { styleFor } from "../../../core/base/style.ts";
 import type { View } from "../../../core/cluster/view.ts";
 import { endpointOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const target = (name: string, ready: FenceTarget["ready"], message: string, stopping = false): FenceTarget => ({

@@ -12,7 +12,8 @@ import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { RAW } from "../../unit/base/raw_text.ts";
-import { eventually, freePorts, idleSwitch, inFolder, quiet } from "../../unit/agent/helpers.ts";
+import { eventually, freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const NASTY = "\x1b[2J\x1b]0;owned\x07 bell\rback\x9b31m";
@@ -72,7 +73,7 @@ Deno.test("foreign text: a server's response never reaches the terminal raw, as 
 });
 
 Deno.test("foreign text: the journal sanitizes every line, from any part of the agent", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const received: JournalLine[] = [];
     const journal = new Journal(dir, "server1", (line) => received.push(line));
     journal.record([warning({ kind: "drop-in-killed", dropIn: "mine", message: NASTY })]);
@@ -88,7 +89,7 @@ Deno.test({
   name: "foreign text: what scripts print reaches journal, log and status as plain text",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const fail = JSON.stringify(["sh", "-c", String.raw`printf '\033[2J\033]0;owned\007 bell\rback\n' >&2; exit 3`]);
       const [port] = freePorts(1);
       const file = join(dir, "cluster.yaml");

@@ -6,7 +6,7 @@ import type { Result } from "../../../core/cli/result.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { baton, type Printed, withAgent } from "./accepting_agent.ts";
-import { batonCommand } from "../../baton.ts";
+import { batonCommand } from "../../kit/baton.ts";
 
 /**
  * These commands have their own tests, because they need an AWS account or another environment, or run until they are

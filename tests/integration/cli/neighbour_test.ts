@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { findRelativeFile, openConfig } from "../../../core/cli/config_file.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("install: only a relative path ties a configuration to its directory", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await Deno.mkdir(join(dir, "plugins"));
     const neighbourWith = async (caFile) => {
       const app = {

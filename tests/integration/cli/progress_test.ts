@@ -1,7 +1,7 @@
 /** A command that takes more than a second prints once what it waits for, unless its output is for a program. */
 import assert from "node:assert/strict";
 import { baton, withAgent } from "./accepting_agent.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { readOptions } from "../../../core/cli/options.ts";
 import { loopbackPortIn, quickStatus } from "../../../core/cli/quick_status.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("quick status: it guesses the port only if the configuration text plainly puts it on loopback", () => {
   assert.equal(loopbackPortIn("cluster: a # status: elsewhere\n"), 7711);
@@ -16,7 +16,7 @@ Deno.test("quick status: it guesses the port only if the configuration text plai
 });
 
 Deno.test("quick status: it accepts a response only from an agent that runs exactly this configuration", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     let answer;
     await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => answer);
     const [path, text] = [join(dir, "cluster.yaml"), `status: 127.0.0.1:${server.addr.port}\n`];

@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { parse } from "yaml";
 import { fillRecipe, RECIPES } from "../../../core/features/setup/init/recipes.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { baton } from "./accepting_agent.ts";
 
 const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
 const scriptOf = ({ Server2Launch }) => Server2Launch.Properties.LaunchTemplateData.UserData["Fn::Base64"]["Fn::Sub"];
 
 Deno.test("recipes: each gives a valid configuration, and all recipes in examples are offered", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const files = [...Deno.readDirSync(new URL("../../../examples/recipes", import.meta.url))].map(({ name }) => name);
     assert.deepEqual(files.sort(), Object.keys(RECIPES).map((name) => `${name}.yaml`).sort());
     for (const name of Object.keys(RECIPES)) {
@@ -22,7 +22,7 @@ Deno.test("recipes: each gives a valid configuration, and all recipes in example
   }));
 
 Deno.test("recipes: the answers choose the types, and a wrong one writes nothing", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const out = join(directory, "cluster.yaml");
     const init = (...more: string[]) => baton(["init", "--recipe", "nginx", "--out", out, ...more]);
     for (
@@ -46,7 +46,7 @@ Deno.test("recipes: the answers choose the types, and a wrong one writes nothing
   }));
 
 Deno.test("stack: instances get the configuration with its own prefix, the role gets the real IDs, and unsupported setups are refused", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const path = join(directory, "cluster.yaml");
     const stack = async (text: string, ...more: string[]) => {
       await Deno.writeTextFile(path, text);
@@ -78,7 +78,7 @@ Deno.test("stack: instances get the configuration with its own prefix, the role 
   }));
 
 Deno.test("recipes: volumes by ID, the address in commands, Windows line endings, and a recipe's former name", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const written = async (name: string, ...more: string[]) => {
       const { status, err } = await baton(["init", "--recipe", name, "--out", join(directory, name), ...more]);
       assert.equal(status, 0, err);
@@ -95,7 +95,7 @@ Deno.test("recipes: volumes by ID, the address in commands, Windows line endings
   }));
 
 Deno.test("stack: the operating system fits the service, each server can be logged into, and no update touches an instance", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const path = join(directory, "cluster.yaml");
     const run = async (text: string, ...more: string[]) => {
       await Deno.writeTextFile(path, text);

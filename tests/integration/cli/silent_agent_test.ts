@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { noResponseMessage } from "../../../core/cli/agent_client.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { masked } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -5,7 +5,7 @@ import { UsageError } from "../../../core/cli/command.ts";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { withoutMirror } from "../../unit/config/examples.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const VIP = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));

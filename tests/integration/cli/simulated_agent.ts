@@ -19,7 +19,7 @@ import { describeView } from "../../../core/messages/view.ts";
 import { HEALTHY_WORK } from "../../../core/simulation/conditions.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { tcpProbe } from "../../../plugins/tcp/probe.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { baton } from "./accepting_agent.ts";
 
@@ -139,7 +139,7 @@ export async function withSimulated<Result>(
   work: (agent: SimulatedAgent) => Promise<Result>,
 ): Promise<Result> {
   let result!: Result;
-  await inFolder(async (directory) => {
+  await inDirectory(async (directory) => {
     const path = join(directory, "cluster.yaml");
     await Deno.writeTextFile(path, `${text}state: state\n`);
     const agent = new SimulatedAgent(await openConfig(path), server);

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parse, stringify } from "yaml";
 import { ConfigError } from "../../../core/config/problem.ts";
-import "../../property_seed.ts";
+import "../../kit/property_seed.ts";
 import { exampleLoader, EXAMPLES, readExample } from "../../unit/config/examples.ts";
 import { fromText } from "../../unit/config/from_text.ts";
 

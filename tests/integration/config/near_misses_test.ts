@@ -10,7 +10,7 @@ import { World } from "../../../core/simulation/world.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { fromText } from "../../unit/config/from_text.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const read = (text) => fromText(text, pluginLoader({ builtIns, dropInDirs: [] }));

@@ -1,7 +1,7 @@
 /** Compares the outage reports for the simulator's scenarios with what really happened in them. */
 import assert from "node:assert/strict";
 import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
-import { parse } from "../../scenarios/transcript.ts";
+import { parse } from "../../sim/scenarios/transcript.ts";
 import { BEGIN_MS, RecordedCluster } from "../../unit/history/recorded.ts";
 
 /** Tolerance for a heartbeat's transit time. */
@@ -11,7 +11,7 @@ const HEARTBEAT_TOLERANCE_MS = 20;
 /** Tolerance for self-fencing that is still in progress when a scenario ends. */
 const STOP_TOLERANCE_MS = 1_000;
 
-const directory = new URL("../../scenarios/", import.meta.url);
+const directory = new URL("../../sim/scenarios/", import.meta.url);
 const names = [...Deno.readDirSync(directory)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
 Deno.test("outage report: no real outage is longer than the reported one, and no served group is reported as down", () => {

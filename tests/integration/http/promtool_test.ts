@@ -1,7 +1,7 @@
 /** Validates the metrics and the example alerts with Prometheus' promtool. */
 import assert from "node:assert/strict";
 import { metrics } from "../../../core/http/metrics.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { measuredView } from "../../unit/http/measured_view.ts";
 
 const ALERTS = new URL("../../../examples/prometheus/alerts.yaml", import.meta.url);

@@ -4,7 +4,8 @@ import { elapsed } from "../../../core/base/deadline.ts";
 import type { ReceiverConfig } from "../../../core/config/receiver.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
 import { Receiver } from "../../../core/features/notify/receiver.ts";
-import { eventually, sleep } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { alert, brief, receiverConfig } from "../../unit/notify/alerts.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 

@@ -1,15 +1,15 @@
-/** Webhooks and commands. tests/independent has mail, SNS, Secrets Manager and Alertmanager. */
+/** Webhooks and commands. tests/interop/independent has mail, SNS, Secrets Manager and Alertmanager. */
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { join } from "node:path";
 import type { Destination } from "../../../core/config/receiver.ts";
 import { openSender } from "../../../core/features/notify/senders/mod.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { alert, notification } from "../../unit/notify/alerts.ts";
-import { untilClosed } from "../../until_closed.ts";
+import { untilClosed } from "../../kit/until_closed.ts";
 import { masked } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const SENT = notification(alert("g"));
@@ -27,7 +27,7 @@ function serve(answer: (request: Request) => Response | Promise<Response>) {
 }
 
 Deno.test("webhook: the receiver gets the JSON with a token, and can check the signature", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     let got: { headers: Headers; body: string } | undefined;
     await using server = serve(async (request) => {
       got = { headers: new Headers(request.headers), body: await request.text() };
@@ -45,7 +45,7 @@ Deno.test("webhook: the receiver gets the JSON with a token, and can check the s
   }));
 
 Deno.test("webhook: no error shows a secret, no redirect is followed, and a secret file that others can read is refused", (t) =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     let requests = 0;
     const server = serve((request) => {
       requests++;
@@ -71,7 +71,7 @@ Deno.test("webhook and mail: a missing caFile is named, with a remedy", async ()
 });
 
 Deno.test("command: it gets JSON and text, and its last output explains a failure", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await send({ kind: "command", command: ["sh", "-c", 'cat >"$0/json"; echo "$BATON_SUBJECT" >"$0/line"', dir] });
     assert.deepEqual(JSON.parse(await Deno.readTextFile(join(dir, "json"))), SENT);
     assert.equal(await Deno.readTextFile(join(dir, "line")), "[shop] CRITICAL: g is down\n");
@@ -80,7 +80,7 @@ Deno.test("command: it gets JSON and text, and its last output explains a failur
   }));
 
 Deno.test("mail: a missing password file is named, instead of a failed login", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await using listener = serve(() => new Response());
     const server = { host: "127.0.0.1", port: listener.addr.port };
     const login = { user: "baton", password: { file: join(dir, "password") } };

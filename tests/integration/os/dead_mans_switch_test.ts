@@ -10,8 +10,8 @@ import { activatingFor } from "../../../core/os/programs.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { stops } from "./plan.ts";
 import { until } from "./until.ts";
-import { lacks } from "../../needs.ts";
-import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
+import { lacks } from "../../kit/needs.ts";
+import { assertNoticesStall } from "../conformance/overdue_abort.ts";
 
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
 const exists = (path: string) => Deno.stat(path).then(() => true, () => false);

@@ -13,7 +13,7 @@ import { tcpConnect } from "../../../core/plugin/tcp.ts";
 import { EtcdClient } from "../../../plugins/etcd/client.ts";
 import http from "../../../plugins/http/tie_breaker.ts";
 import tcp from "../../../plugins/tcp/tie_breaker.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 import { alert, notification } from "../../unit/notify/alerts.ts";
 import { certificates } from "../plugins/certificates.ts";
 

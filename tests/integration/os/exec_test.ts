@@ -5,7 +5,7 @@ import { exec, MAX_OUTPUT_BYTES } from "../../../core/os/exec.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 import { until } from "./until.ts";
 
 const LEAVER = fileURLToPath(new URL("./exec_agent.ts", import.meta.url));

@@ -5,7 +5,7 @@ import { parseUnits } from "../../../core/os/linux/unit_family.ts";
 import { resumeUnits, UnitFence } from "../../../core/os/linux/unit_fence.ts";
 import { kernelHas, targetsOf } from "../../../core/os/linux/unit_reach.ts";
 import { removeIfThere } from "../../../core/os/machine_files.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { until } from "./until.ts";
 
 export const DROP_INS = "DropInPaths=/x/zz-baton-start.conf /x/zz-baton-package.conf /x/zz-baton-restart.conf";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { canUnshare, IN_OWN_NAMESPACES } from "./own_network.ts";
 
 const NAME = "floating-ip: a failover on a real network, with real ARP and neighbour discovery";

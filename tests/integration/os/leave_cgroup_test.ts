@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type CgroupParts, leaveCgroup, unitOf } from "../../../core/os/linux/leave_cgroup.ts";
 import { until } from "./until.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { masked } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));

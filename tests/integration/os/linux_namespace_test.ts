@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
-import { lacks } from "../../needs.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { lacks } from "../../kit/needs.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** A network namespace that ends with its only process needs root and util-linux. */
 async function canUnshare(): Promise<boolean> {
@@ -56,7 +56,7 @@ for (const [path, name] of Object.entries(PROGRAMS)) {
     name,
     ignore: Deno.build.os !== "linux" || lacks(name, "root, unshare and ip", await canUnshare()),
     fn: () =>
-      inFolder(async (dir) => {
+      inDirectory(async (dir) => {
         const program = fileURLToPath(new URL(path, import.meta.url));
         const result = await exec(
           ["unshare", "-nm", Deno.execPath(), "run", "-A", program, dir],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
-import { lacks } from "../../needs.ts";
+import { lacks } from "../../kit/needs.ts";
 import { canUnshare, IN_OWN_NAMESPACES } from "./own_network.ts";
 
 const NAME = "every address type configures its local address, proves that it is there, and starts without a link";

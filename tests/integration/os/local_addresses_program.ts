@@ -4,7 +4,7 @@
  */
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
-import { createBench, EIP, ENI, VIP, VPC } from "../../conformance/bench.ts";
+import { createBench, EIP, ENI, VIP, VPC } from "../conformance/bench.ts";
 
 const signal = AbortSignal.timeout(50_000);
 const os = new LinuxOs();

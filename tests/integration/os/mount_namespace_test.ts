@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
-import { lacks } from "../../needs.ts";
-import { wordingOf } from "../../wording.ts";
+import { lacks } from "../../kit/needs.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

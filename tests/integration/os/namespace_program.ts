@@ -1,6 +1,6 @@
 /** Run by `linux_namespace_test.ts` as the only process of a network namespace. Prints its observations. */
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
-import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
+import { assertNoticesStall } from "../conformance/overdue_abort.ts";
 
 const signal = AbortSignal.timeout(20_000);
 const os = new LinuxOs();

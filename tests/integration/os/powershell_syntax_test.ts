@@ -9,8 +9,8 @@ import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import { manualStartCommand, noRecoveryCommand } from "../../../core/base/windows_commands.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import * as volumeScripts from "../../../core/os/windows/volume_scripts.ts";
-import { BATON } from "../../baton.ts";
-import { lacks, succeeds } from "../../needs.ts";
+import { BATON } from "../../kit/baton.ts";
+import { lacks, succeeds } from "../../kit/needs.ts";
 import { pages, ROOT } from "../../unit/docs_pages.ts";
 
 /** Prints what is wrong with each text. In 5.1, `sc`, `curl` and `wget` are aliases of other commands. */

@@ -7,8 +7,10 @@ import { cgroupOf, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts"
 import { ProgramFence, whyNoProgramFence } from "../../../core/os/linux/program_fence.ts";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { CGROUPS, killMarked, marked } from "../../../core/os/marked_processes.ts";
-import { lacks } from "../../needs.ts";
-import { eventually, inFolder, sleep } from "../../unit/agent/helpers.ts";
+import { lacks } from "../../kit/needs.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 import { planned, stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -19,7 +21,7 @@ const DAEMON = '(until [ -e "$0/go" ]; do :; done; : >"$0/acted"; exec sleep 600
 
 function withPaused(name: string, work) {
   Deno.test(name, { ignore }, () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const group = `:${crypto.randomUUID()}:`;
       const [mark, env] = [`${group}app`, { BATON_MARK: group, BATON_RESOURCE: "app" }];
       const fence = new ProgramFence(mark);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
 import { startInSession } from "../../../core/os/session.ts";
 import type { Fault } from "../../../core/base/fault.ts";
-import { lacks, succeeds } from "../../needs.ts";
+import { lacks, succeeds } from "../../kit/needs.ts";
 
 const signal = new AbortController().signal;
 /** Takes a write lease (F_SETLEASE) on a file. Until its input ends, the kernel blocks other opens of the file. */

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
-import { createBench } from "../../conformance/bench.ts";
-import { osSuite } from "../../conformance/os_suite.ts";
+import { createBench } from "../conformance/bench.ts";
+import { osSuite } from "../conformance/os_suite.ts";
 
 osSuite("simulated", async () => {
   const bench = await createBench();

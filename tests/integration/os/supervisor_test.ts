@@ -5,7 +5,8 @@ import os from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -16,7 +17,7 @@ const runs = (pid: number) => existsSync(`/proc/${pid}/fd/0`);
 
 /** `arm` takes shell commands, which all run in one directory. A power action is logged there too. */
 function withSupervisor(work) {
-  return inFolder(async (dir) => {
+  return inDirectory(async (dir) => {
     const supervisor = new Supervisor(() => Promise.resolve(undefined));
     const command = (text: string) => ["sh", "-c", `cd "$0"; ${text}`, dir] as const;
     const lastResort = { action: "shutdown", ways: [command("echo power >>log")], withinMs: 10 } as const;
@@ -171,7 +172,7 @@ Deno.test("a supervisor that wakes up does not repeat the stop of its replacemen
   }));
 
 Deno.test("the stop commands still run when the agent and the supervisor are killed together", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const flag = join(dir, "stopped");
     const args = ["run", "-A", "--no-lock", AGENT, JSON.stringify([["touch", flag]]), String(NEVER_MS)];
     const agent = new Deno.Command(Deno.execPath(), { args, stdout: "piped" }).spawn();

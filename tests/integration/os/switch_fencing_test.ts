@@ -9,8 +9,9 @@ import { cgroupOf, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts"
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import type { SwitchResource } from "../../../core/os/switch_plan.ts";
-import { lacks } from "../../needs.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { lacks } from "../../kit/needs.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { planned, stops } from "./plan.ts";
 import { endOf, withoutSupervisor } from "./supervised.ts";
 
@@ -41,7 +42,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
     `${shell}: a paused service is barred from restarting and killed, and never runs again`,
     { ignore },
     () =>
-      inFolder(async (dir) => {
+      inDirectory(async (dir) => {
         const mark = `:${crypto.randomUUID()}:`;
         const [cgroup, fenceFile] = [cgroupOf(`${mark}db`)!, join(dir, "fence")];
         const service = '(until [ -e "$0/go" ]; do :; done; : >"$0/acted") >/dev/null 2>&1 &';
@@ -66,7 +67,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
     { ignore },
     async () => {
       for (const text of ["", undefined, "bar /dev/null/bar\n"]) {
-        await inFolder(async (dir) => {
+        await inDirectory(async (dir) => {
           const fenceFile = join(dir, "fence");
           if (text !== undefined) await Deno.writeTextFile(fenceFile, text);
           assert.equal(
@@ -85,7 +86,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
       const stop = ["false", ...new LinuxOs().removeAddressCommand("lo", "192.0.2.7")] as const;
       const address = planned("ip", [stop], { address: true, fencedBy: "address" });
       for (const [block, stays] of [["192.0.2.7/32", false], ["192.0.2.8/32", false], ["192.0.2.7/24", true]]) {
-        await inFolder(async (dir) =>
+        await inDirectory(async (dir) =>
           assert.equal(await fire(dir, address, 1_000, `ip addr add ${block} dev lo`), stays)
         );
       }

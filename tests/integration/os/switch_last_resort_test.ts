@@ -10,8 +10,9 @@ import { sysRqCommand } from "../../../core/os/linux/power.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { LINES, ticks } from "../../../core/os/switch_lines.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
-import { lacks } from "../../needs.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { lacks } from "../../kit/needs.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { stops } from "./plan.ts";
 
 /** A deadline that no test reaches. */
@@ -24,7 +25,7 @@ const within = (ms: number) => LINES.by(uptimeMs() + ms);
  * directory.
  */
 function afterDeath(shell, { stop, lines = () => "", ways = ["echo power >>log"], withinMs, ...more }, work) {
-  return inFolder(async (dir) => {
+  return inDirectory(async (dir) => {
     const command = (text: string) => ["sh", "-c", `cd "$0"; ${text}`, dir] as const;
     const [later, pidFile] = [join(dir, "later"), join(dir, "pid")];
     const lastResort = {
@@ -83,7 +84,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
     }, ({ read }) => eventually("the last resort", async () => await read("log") === "power\n", 30_000)));
 
   Deno.test(`${shell}: killing what the stop commands have left does not kill the last resort`, () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const [mark, stopped, power] = [`:${crypto.randomUUID()}:`, join(dir, "stopped"), join(dir, "power")];
       const stop = ["sh", "-c", 'sleep 600 & touch "$0"; sleep 0.1; exit 1', stopped] as const;
       const lastResort = { ways: [["touch", power] as const], withinMs: 20_000 };
@@ -172,7 +173,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
 }
 
 Deno.test("a switch uses the kernel's SysRq trigger only in the host's network namespace", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const [trigger, own, first, other] = ["trigger", "own", "first", "other"].map((name) => join(dir, name));
     for (const [link, to] of [[own, "net:[1]"], [first, "net:[1]"], [other, "net:[2]"]]) {
       await Deno.writeTextFile(join(dir, to), "");

@@ -6,7 +6,8 @@ import { removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import type { SwitchPlan, SwitchResource } from "../../../core/os/switch_plan.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { planned } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -187,7 +188,7 @@ async function fire(plan: SwitchPlan, { state = {}, withinMs }: Case): Promise<b
 
 for (const [title, one] of Object.entries(CASES)) {
   Deno.test(title, () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       const mark = `:${crypto.randomUUID()}:`;
       const command = (
         text: string,

@@ -12,7 +12,7 @@ import { killMarked, MARK_VARIABLE } from "../../../core/os/marked_processes.ts"
 import type { SwitchPlan } from "../../../core/os/os.ts";
 import type { ReleaseRequest } from "../../../core/os/send_release.ts";
 import { LINES } from "../../../core/os/switch_lines.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { planned, stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -30,7 +30,7 @@ function planWith(log: string, more: Partial<SwitchPlan> = {}): SwitchPlan {
 /** Simulates an agent that sends these lines to its switch and dies. Returns the log when the switch has exited. */
 async function afterDeath(shell: SwitchShell, lines: string, more: Partial<SwitchPlan> = {}): Promise<string[]> {
   let logged = "";
-  await inFolder(async (directory) => {
+  await inDirectory(async (directory) => {
     const log = join(directory, "log");
     const { command: [program, ...args], env, plan } = shellSwitchProgram(planWith(log, more), shell);
     const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
@@ -52,7 +52,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
   });
 
   Deno.test(`${shell}: a short stop time does not cut off the release`, () =>
-    inFolder(async (directory) => {
+    inDirectory(async (directory) => {
       const log = join(directory, "log");
       const release = { command: ["sh", "-c", 'sleep 0.3; cat >"$0"', log], env: {}, input: "released" };
       await afterDeath(shell, SETTLED, { overtimeMs: 200, release });
@@ -69,7 +69,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
   });
 
   Deno.test(`${shell}: a switch that fires while its agent is alive reports that, and releases nothing`, () =>
-    inFolder(async (directory) => {
+    inDirectory(async (directory) => {
       const log = join(directory, "log");
       const armed = await startDeadMansSwitch(shellSwitchProgram(planWith(log), shell));
       // The switch does not keep the event loop going by itself.
@@ -88,7 +88,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
 }
 
 Deno.test("a new release replaces the old one", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const log = join(directory, "log");
     const armed = await new Supervisor(() => Promise.resolve(undefined)).arm(planWith(log));
     const input = JSON.stringify({ mark: ":a*b:", bytes: "$x/+`y`\\==" });

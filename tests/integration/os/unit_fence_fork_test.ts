@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as freezer from "../../../core/os/linux/freezer.ts";
-import { lacks, succeeds } from "../../needs.ts";
+import { lacks, succeeds } from "../../kit/needs.ts";
 import { eventually, test } from "./fenced_unit.ts";
 
 const [USERFAULTFD, MMAP] = Deno.build.arch === "x86_64" ? [323, 9] : [282, 222];

@@ -1,6 +1,6 @@
 /**
  * Pausing and killing a systemd unit's processes, on real cgroups. Tests that need systemd itself are in
- * `tests/systemd/service_fence_test.ts`.
+ * `tests/lab/systemd/service_fence_test.ts`.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { PowerShell } from "../../../core/os/windows/volume_scripts.ts";
 import { WindowsVolumes } from "../../../core/os/windows/volumes.ts";
-import { lacks, succeeds } from "../../needs.ts";
-import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
+import { lacks, succeeds } from "../../kit/needs.ts";
+import { assertNoticesStall } from "../conformance/overdue_abort.ts";
 import { activatingFor, watchPrograms } from "../../../core/os/programs.ts";
 
 const STORAGE = String.raw`$global:did = @(); $global:off = $true

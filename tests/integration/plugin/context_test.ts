@@ -3,8 +3,8 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import { delay, withDeadline } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { faultVerdict, unknownVerdict } from "../../../core/plugin/verdict.ts";
-import { createBench } from "../../conformance/bench.ts";
-import { untilClosed } from "../../until_closed.ts";
+import { createBench } from "../conformance/bench.ts";
+import { untilClosed } from "../../kit/until_closed.ts";
 
 const never = new AbortController().signal;
 

@@ -5,10 +5,10 @@ import fc from "fast-check";
 import { Fault } from "../../../core/base/fault.ts";
 import { fileState, memoryState } from "../../../core/plugin/state.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { createBench } from "../../conformance/bench.ts";
-import "../../property_seed.ts";
+import { createBench } from "../conformance/bench.ts";
+import "../../kit/property_seed.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

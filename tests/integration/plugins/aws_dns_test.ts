@@ -8,9 +8,9 @@ import { parseOptions } from "../../../core/plugin/option_values.ts";
 import monitor from "../../../plugins/aws-dns/monitor.ts";
 import resource from "../../../plugins/aws-dns/resource.ts";
 import { type HostedZone, vipTopology } from "../../../sandbox/mod.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
-import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox_bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
+import { createSandboxBench, type SandboxBench } from "../conformance/sandbox_bench.ts";
 
 const ZONE = "Z0000000000000000001";
 const NAME = "db.example.com.";

@@ -1,7 +1,7 @@
 /** A sandbox with one EBS volume, for the tests of `aws-ebs`. */
 import type { AwsEbsOptions } from "../../../plugins/lib/aws_options.ts";
 import { type Region, type Topology, vipTopology } from "../../../sandbox/mod.ts";
-import type { SandboxBench } from "../../conformance/sandbox_bench.ts";
+import type { SandboxBench } from "../conformance/sandbox_bench.ts";
 
 /** The ID of the volume. */
 export const DATA = "vol-0000000000000da7a";

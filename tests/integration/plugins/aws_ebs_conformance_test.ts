@@ -1,8 +1,8 @@
 /** The resource suite for `aws-ebs`. It is slow, because it waits for the real deadlines of calls to a silent EC2. */
 import resource from "../../../plugins/aws-ebs/resource.ts";
-import { createBench, VOLUME } from "../../conformance/bench.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
+import { createBench, VOLUME } from "../conformance/bench.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
 import { oneZone, optionsOf, volumeOf } from "./aws_ebs_bench.ts";
 
 const never = new AbortController().signal;

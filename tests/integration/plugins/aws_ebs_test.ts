@@ -8,10 +8,10 @@ import type { DeactivationReason, PluginContext } from "../../../core/plugin/con
 import monitor from "../../../plugins/aws-ebs/monitor.ts";
 import resource from "../../../plugins/aws-ebs/resource.ts";
 import type { AwsEbsOptions } from "../../../plugins/lib/aws_options.ts";
-import { createBench, VOLUME } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox_bench.ts";
-import { accessTo } from "../../conformance/sandbox_access.ts";
+import { createBench, VOLUME } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { createSandboxBench, type SandboxBench } from "../conformance/sandbox_bench.ts";
+import { accessTo } from "../conformance/sandbox_access.ts";
 import { DATA, instanceOf, oneZone, optionsOf, volumeOf } from "./aws_ebs_bench.ts";
 
 const never = new AbortController().signal;

@@ -4,7 +4,7 @@ import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import monitor from "../../../plugins/aws-eip/monitor.ts";
 import awsEip from "../../../plugins/aws-eip/resource.ts";
-import { createBench, EIP, ENI, PEER_ENI, type TestBench } from "../../conformance/bench.ts";
+import { createBench, EIP, ENI, PEER_ENI, type TestBench } from "../conformance/bench.ts";
 
 const OPTIONS = { allocation: EIP, eni: ENI };
 const signal = new AbortController().signal;

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import monitor from "../../../plugins/aws-instance-event.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
 
 const HOUR_MS = 3_600_000;
 const SPOT = { "spot/instance-action": '{"action": "terminate", "time": "2017-09-18T08:22:00Z"}' };

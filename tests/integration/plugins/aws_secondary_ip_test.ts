@@ -5,10 +5,10 @@ import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import monitor from "../../../plugins/aws-secondary-ip/monitor.ts";
 import resource from "../../../plugins/aws-secondary-ip/resource.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { createBench, ENI, PEER_ENI, type TestBench, VPC } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
+import { createBench, ENI, PEER_ENI, type TestBench, VPC } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
 const signal = new AbortController().signal;

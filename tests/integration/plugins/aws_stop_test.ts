@@ -11,11 +11,11 @@ import awsStop from "../../../plugins/aws-stop/fence.ts";
 import type { AwsStopOptions } from "../../../plugins/aws-stop/instances.ts";
 import { AwsFence } from "../../../plugins/aws-stop/stopping.ts";
 import type { SandboxOptions } from "../../../sandbox/mod.ts";
-import { FakeEc2 } from "../../conformance/fake_ec2.ts";
-import { createFenceBench, type FenceBench, FENCER } from "../../conformance/fence_bench.ts";
+import { FakeEc2 } from "../conformance/fake_ec2.ts";
+import { createFenceBench, type FenceBench, FENCER } from "../conformance/fence_bench.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -4,7 +4,7 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import awsEip from "../../../plugins/aws-eip/resource.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
-import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
+import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../conformance/bench.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
 const VIP_OPTIONS = { ip: VIP, vpc: VPC, eni: ENI };

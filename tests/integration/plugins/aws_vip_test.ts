@@ -5,7 +5,7 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { switchOffCheck } from "../../../plugins/lib/source_dest_check.ts";
-import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
+import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../conformance/bench.ts";
 
 const OPTIONS = { ip: VIP, vpc: VPC, eni: ENI };
 

@@ -1,4 +1,4 @@
-/** The files that the type `bgp` writes for BIRD. `tests/bgp` has the real program read them. */
+/** The files that the type `bgp` writes for BIRD. `tests/interop/bgp` has the real program read them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { filesOf as filesHelper } from "../../../core/plugin/files.ts";

@@ -9,11 +9,11 @@ import script from "../../../plugins/script/monitor.ts";
 import tcp from "../../../plugins/tcp/monitor.ts";
 import quorumPing from "../../../plugins/ping/tie_breaker.ts";
 import quorumTcp from "../../../plugins/tcp/tie_breaker.ts";
-import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC, ZONE } from "../../conformance/bench.ts";
-import type { CheckSubject } from "../../conformance/check_suite.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { quorumSuite } from "../../conformance/quorum_suite.ts";
-import { untilClosed } from "../../until_closed.ts";
+import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC, ZONE } from "../conformance/bench.ts";
+import type { CheckSubject } from "../conformance/check_suite.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { quorumSuite } from "../conformance/quorum_suite.ts";
+import { untilClosed } from "../../kit/until_closed.ts";
 
 type SubjectOverrides = Omit<CheckSubject, "context" | typeof Symbol.asyncDispose>;
 

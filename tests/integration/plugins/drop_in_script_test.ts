@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { changeOf, secretOptions } from "../../../core/config/change.ts";
 import { dropInsOf } from "../../../core/features/apply/drop_in_files.ts";
 import { scriptFor } from "../../../core/plugin/script_types.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { check, checkTemplate, load } from "./drop_in_script.ts";
 
 const unix = (name, work) =>
-  Deno.test({ name: `drop-in script: ${name}`, ignore: Deno.build.os === "windows", fn: () => inFolder(work) });
+  Deno.test({ name: `drop-in script: ${name}`, ignore: Deno.build.os === "windows", fn: () => inDirectory(work) });
 
 unix(
   "options arrive as they are written, the status is the verdict, and the first line the message",

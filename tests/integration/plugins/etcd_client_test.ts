@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { Fault } from "../../../core/base/fault.ts";
 import { EtcdClient } from "../../../plugins/etcd/client.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { certificates } from "./certificates.ts";
 
 type Member = (request: IncomingMessage, response: ServerResponse) => void;
@@ -94,7 +94,7 @@ Deno.test("etcd: a permanent refusal is not retried on another member; if none r
 });
 
 Deno.test("etcd: a member that requires a client certificate gets this server's", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const { ca, cert, key } = await certificates(directory);
     let from: string | undefined;
     const answer: RequestListener = (request, response) => {

@@ -13,10 +13,10 @@ import postgresPing from "../../../examples/plugins/postgres-ping.ts";
 import powerOff from "../../../examples/plugins/power-off.ts";
 import systemdUnit from "../../../examples/plugins/systemd-unit.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { createBench, type TestBench } from "../../conformance/bench.ts";
-import type { CheckSubject } from "../../conformance/check_suite.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { createBench, type TestBench } from "../conformance/bench.ts";
+import type { CheckSubject } from "../conformance/check_suite.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
 
 const EXAMPLES = fileURLToPath(new URL("../../../examples/plugins/", import.meta.url));
 const never = new Promise<never>(() => {});

@@ -8,9 +8,9 @@ import monitor from "../../../plugins/exec/monitor.ts";
 import fence from "../../../plugins/script/fence.ts";
 import resource from "../../../plugins/exec/resource.ts";
 import script from "../../../plugins/script/resource.ts";
-import { createBench, type TestBench } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { createBench, type TestBench } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
 
 /** A plugin written as a shell script. */
 const PROGRAM = `#!/bin/sh

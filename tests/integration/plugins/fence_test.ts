@@ -6,10 +6,10 @@ import { Fault } from "../../../core/base/fault.ts";
 import awsStop from "../../../plugins/aws-stop/fence.ts";
 import script from "../../../plugins/script/fence.ts";
 import { fenceContext } from "../../../core/plugin/context.ts";
-import { createBench } from "../../conformance/bench.ts";
-import { createFenceBench } from "../../conformance/fence_bench.ts";
-import { fenceSuite } from "../../conformance/fence_suite.ts";
-import { endsPromptly } from "../../conformance/prompt.ts";
+import { createBench } from "../conformance/bench.ts";
+import { createFenceBench } from "../conformance/fence_bench.ts";
+import { fenceSuite } from "../conformance/fence_suite.ts";
+import { endsPromptly } from "../conformance/prompt.ts";
 
 fenceSuite("aws-stop", awsStop, async () => {
   const bench = await createFenceBench({ forceDelayMs: 60_000 });

@@ -7,11 +7,11 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import type { DeactivationReason, PreflightContext } from "../../../core/plugin/contract.ts";
 import monitor from "../../../plugins/filesystem/monitor.ts";
 import resource, { type FilesystemOptions } from "../../../plugins/filesystem/resource.ts";
-import { createBench, type TestBench } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { createBench, type TestBench } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const signal = new AbortController().signal;

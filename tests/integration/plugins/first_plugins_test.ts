@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
-import { lacks } from "../../needs.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { lacks } from "../../kit/needs.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { canUnshare, IN_OWN_NAMESPACES } from "../os/own_network.ts";
 
 const NAME = "README.md's script and the templates: a refusal and dropped packets are errors, a failed lookup unknown";
@@ -12,7 +12,7 @@ Deno.test({
   name: NAME,
   ignore: Deno.build.os !== "linux" || lacks(NAME, "root, unshare, ip and mount", await canUnshare()),
   fn: () =>
-    inFolder(async (directory) => {
+    inDirectory(async (directory) => {
       const program = fileURLToPath(new URL("./first_plugins_program.ts", import.meta.url));
       const command = [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", "--no-lock", program, directory] as const;
       const { status, stdout, stderr } = await exec(command, { signal: AbortSignal.timeout(100_000) });

@@ -4,11 +4,11 @@ import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import monitor from "../../../plugins/floating-ip/monitor.ts";
 import resource, { type FloatingIpOptions } from "../../../plugins/floating-ip/resource.ts";
-import { createBench, type TestBench } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { createBench, type TestBench } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const signal = new AbortController().signal;

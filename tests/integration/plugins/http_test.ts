@@ -7,14 +7,14 @@ import { parseOptions } from "../../../core/plugin/option_values.ts";
 import { MAX_BODY_BYTES } from "../../../plugins/http/probe.ts";
 import monitorHttp from "../../../plugins/http/monitor.ts";
 import quorumHttp from "../../../plugins/http/tie_breaker.ts";
-import { createBench } from "../../conformance/bench.ts";
-import type { CheckSubject } from "../../conformance/check_suite.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { quorumSuite } from "../../conformance/quorum_suite.ts";
-import { untilClosed } from "../../until_closed.ts";
+import { createBench } from "../conformance/bench.ts";
+import type { CheckSubject } from "../conformance/check_suite.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { quorumSuite } from "../conformance/quorum_suite.ts";
+import { untilClosed } from "../../kit/until_closed.ts";
 import { certificates } from "./certificates.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

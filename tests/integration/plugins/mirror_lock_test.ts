@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { withMirrorLock } from "../../../core/features/mirror/lock.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("mirror lock: it excludes other processes until the work has ended, and a wait for it has a deadline", () =>
-  inFolder(async (root) => {
+  inDirectory(async (root) => {
     const directory = `${root}/mirrors/md`;
     const isFree = async () =>
       (await new Deno.Command("flock", { args: ["-n", `${directory}/lock`, "true"] }).output()).success;

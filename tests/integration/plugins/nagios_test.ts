@@ -1,7 +1,7 @@
 /** The type `nagios` with the Monitoring Plugins, as Debian has them. */
 import assert from "node:assert/strict";
 import nagios from "../../../plugins/nagios.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 
 const PLUGINS = "/usr/lib/nagios/plugins";
 

@@ -5,7 +5,7 @@ import { createOs } from "../../../core/os/mod.ts";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { ocfFamily } from "../../../plugins/ocf/family.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 
 const META_DATA = `<?xml version="1.0"?>
 <resource-agent name="Door" version="1.0">

@@ -1,4 +1,4 @@
-/** OCF support, tested with a purpose-written agent. tests/ocf runs a distribution's real agents. */
+/** OCF support, tested with a purpose-written agent. tests/interop/ocf runs a distribution's real agents. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
@@ -12,11 +12,11 @@ import { ocfFamily, ocfTypes } from "../../../plugins/ocf/family.ts";
 import { parseMetaData } from "../../../plugins/ocf/meta_data.ts";
 import { ocfVerdict } from "../../../plugins/ocf/monitor.ts";
 import { isSecret, TAKEN_KEYS } from "../../../plugins/ocf/options.ts";
-import { createBench, type TestBench } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { createBench, type TestBench } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
 import { rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const META_DATA = `<?xml version="1.0"?>

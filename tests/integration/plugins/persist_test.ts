@@ -11,8 +11,8 @@ import { retryUntilDeadline } from "../../../plugins/lib/retry.ts";
 import eip from "../../../plugins/aws-eip/resource.ts";
 import secondary from "../../../plugins/aws-secondary-ip/resource.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";
-import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
-import type { Call } from "../../conformance/fake_ec2.ts";
+import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../conformance/bench.ts";
+import type { Call } from "../conformance/fake_ec2.ts";
 
 const uncertain = (what: string) => new Fault(FAULT_CODES.requestFailed, what, { uncertain: true, remedy: "wait" });
 const log = { debug() {}, info() {}, warn() {} };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 
 Deno.test("a PowerShell script that can't report a failure gets a warning", async () => {
   await using bench = await createBench();

@@ -5,9 +5,9 @@ import awsEip from "../../../plugins/aws-eip/resource.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import script from "../../../plugins/script/resource.ts";
 import service from "../../../plugins/service/resource.ts";
-import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { type ResourceSubject, resourceSuite } from "../../conformance/resource_suite.ts";
+import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../conformance/bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { type ResourceSubject, resourceSuite } from "../conformance/resource_suite.ts";
 
 /** Returns a subject for the conformance suite. `parts` supplies what is specific to the type. */
 async function onBench(parts: (bench: TestBench) => Omit<ResourceSubject, "context" | typeof Symbol.asyncDispose>) {

@@ -8,9 +8,9 @@ import awsVipMonitor from "../../../plugins/aws-vip/monitor.ts";
 import awsEip from "../../../plugins/aws-eip/resource.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { eipTopology, vipTopology } from "../../../sandbox/mod.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
-import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox_bench.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
+import { resourceSuite } from "../conformance/resource_suite.ts";
+import { createSandboxBench, type SandboxBench } from "../conformance/sandbox_bench.ts";
 
 const never = new AbortController().signal;
 const VIP = "10.1.0.20";

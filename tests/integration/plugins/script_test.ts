@@ -4,7 +4,7 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import { Fault } from "../../../core/base/fault.ts";
 import scriptMonitor from "../../../plugins/script/monitor.ts";
 import script from "../../../plugins/script/resource.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 
 Deno.test("script: the programs get the event and the resource in variables, under Baton's names and the guide's", async () => {
   await using bench = await createBench();

@@ -1,4 +1,4 @@
-/** The checks that speak a protocol, with wrong options and wrong servers. `tests/protocols` has the real servers. */
+/** The checks that speak a protocol, with wrong options and wrong servers. `tests/interop/protocols` has the real servers. */
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { parseDurationMs } from "../../../core/base/durations.ts";
@@ -8,9 +8,9 @@ import { parseOptions } from "../../../core/plugin/option_values.ts";
 import { thrownCheckVerdict } from "../../../core/plugin/verdict.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import redis from "../../../plugins/redis/monitor.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../conformance/bench.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { until } from "../../../core/base/deadline.ts";
 import sqlServer from "../../../plugins/sql-server/monitor.ts";
 import { answerOf } from "../../../plugins/sql-server/sqlcmd.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
+import { monitorSuite } from "../conformance/monitor_suite.ts";
 import { CASES, RECORDING, site } from "./sql_server/cases.ts";
 import { SECRET } from "./sql_server/tds_mock.ts";
 

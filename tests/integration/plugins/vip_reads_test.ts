@@ -7,7 +7,7 @@ import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { cachedTables, readVipTables } from "../../../plugins/aws-vip/tables.ts";
-import { createBench, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
+import { createBench, ENI, type TestBench, VIP, VPC } from "../conformance/bench.ts";
 
 const OPTIONS: AwsVipOptions = { ip: VIP, vpc: VPC, eni: ENI };
 const { signal } = new AbortController();

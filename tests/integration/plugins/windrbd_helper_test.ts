@@ -5,10 +5,10 @@ import { filesOf } from "../../../core/plugin/files.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
 import { RESUME_WRITES_STATUS } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { type HelperParts, runHelper } from "../../../plugins/mirror-disk/windows/helper.ts";
-import { until } from "../../lab/commands.ts";
+import { happensWithin } from "../../kit/wait.ts";
 import { FakeMirrorServer } from "../../unit/plugins/drbd/fake_server.ts";
 import { masked, rejectionOf } from "../messages.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const { signal } = new AbortController();
@@ -48,7 +48,7 @@ Deno.test("windrbd: writes resume after an approval, but not without an agent, a
   const questions = new ResumeRequests(one.folder);
   const asked = async (answer: (ids: string[]) => Promise<unknown>) => {
     const status = runHelper(one.parts, "fence-peer", "600");
-    await until(60_000, async () => (await questions.pending()).length > 0);
+    await happensWithin(60_000, async () => (await questions.pending()).length > 0);
     await answer(await questions.pending());
     return await status;
   };

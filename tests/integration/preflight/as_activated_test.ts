@@ -7,9 +7,9 @@ import { Fault } from "../../../core/base/fault.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";
 import type { Region } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
 import { assertFound, onBench, type PreflightBench, problemsOf } from "./bench.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const VIP = "10.1.0.20/32";

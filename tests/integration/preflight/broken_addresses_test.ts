@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf } from "./bench.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const VIP = "aws-vip, ip: 10.1.0.20, vpc: vpc-1234abcd";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Region } from "../../../sandbox/ec2/model.ts";
 import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf, type Wanted } from "./bench.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const region = ({ sandbox }: PreflightBench): Region => sandbox.region;

@@ -9,7 +9,7 @@ import { obstaclesOf } from "../../../core/features/preflight/obstacles.ts";
 import { errorFinding, type Finding } from "../../../core/plugin/finding.ts";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { inFolder } from "../../unit/agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const SCRIPT = `{ type: script, start: ["true"], stop: ["true"] }`;
 const VIP = "{ type: aws-vip, ip: 10.1.0.20 }";
@@ -36,7 +36,7 @@ monitors:
 }
 
 Deno.test("preflight: a standby may lack the files on the group's disk, and no others", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await Deno.symlink("data/app", join(dir, "link"));
     await Deno.writeTextFile(join(dir, "tool"), `#!${dir}/data/python\n`, { mode: 0o755 });
     const disk = `{ type: filesystem, device: /dev/xvdf, path: ${dir}/data, fsType: ext4 }`;
@@ -60,8 +60,11 @@ Deno.test("preflight: a standby may lack the files on the group's disk, and no o
         ? await programFinding("app", "start", command)
         : { ...errorFinding("app", 5, "not installed", ""), missing: true };
       const status = async (subject: Parameters<typeof withGroupStorage>[1], online = false): Promise<string> =>
-        (await withGroupStorage({ config, server: "a", isOnline: () => online }, subject, () =>
-          Promise.resolve([found])))[0]!.status;
+        (await withGroupStorage(
+          { config, server: "a", isOnline: () => online },
+          subject,
+          () => Promise.resolve([found]),
+        ))[0]!.status;
       const [lower, app] = config.groups[0]!.resources;
       assert.deepEqual([await status(app!), await status(app!, true), await status(lower!)], [
         expected,
@@ -71,9 +74,7 @@ Deno.test("preflight: a standby may lack the files on the group's disk, and no o
       if (command && expected === "ok") {
         assert.equal(
           await status(
-            config.monitors.find(({ name }) =>
-              name === "check"
-            )!,
+            config.monitors.find(({ name }) => name === "check")!,
           ),
           "ok",
         );
@@ -82,7 +83,7 @@ Deno.test("preflight: a standby may lack the files on the group's disk, and no o
   }));
 
 Deno.test("preflight: only an error that breaks the service blocks a move", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const table = [
       [SCRIPT, "app", "g", FAULT_CODES.program, [true]],
       [SCRIPT, "w", "g", FAULT_CODES.foreign, [false]],

@@ -1,7 +1,7 @@
 /** The findings of the preflight about route tables in another account, which are accessed by assuming a role. */
 import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf } from "./bench.ts";
 import assert from "node:assert/strict";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const ACCOUNT = "222233334444";

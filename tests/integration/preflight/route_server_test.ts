@@ -4,9 +4,9 @@ import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
 import { installedRoute } from "../../../plugins/bgp/monitor.ts";
 import type { Region, RouteServer } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
+import { createSandboxBench } from "../conformance/sandbox_bench.ts";
 import { onBench, problemsOf } from "./bench.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const [ID, IP, ENDPOINT, OWN] = ["rs-0123456789abcdef0", "10.1.0.30", "10.0.120.250", "10.0.120.100"];

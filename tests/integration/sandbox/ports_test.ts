@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { untilClosed } from "../../until_closed.ts";
+import { untilClosed } from "../../kit/until_closed.ts";
 
 // Test files that run at once are threads of one process, and most of them start programs.
 const STARTS_PROGRAMS = `for (;;) { await new Deno.Command("true").output(); postMessage(0); }`;

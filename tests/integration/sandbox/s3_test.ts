@@ -5,9 +5,9 @@ import { GetObjectCommand, PutObjectCommand } from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import s3 from "../../../plugins/s3.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
-import { S3_ANSWERS, s3Client, s3Code, s3Conversation } from "../../conformance/s3_conversation.ts";
-import { s3InSandbox } from "../../conformance/sandbox_store.ts";
-import { witnessSuite } from "../../conformance/witness_suite.ts";
+import { S3_ANSWERS, s3Client, s3Code, s3Conversation } from "../conformance/s3_conversation.ts";
+import { s3InSandbox } from "../conformance/sandbox_store.ts";
+import { witnessSuite } from "../conformance/witness_suite.ts";
 
 witnessSuite("s3 in the sandbox", s3, s3InSandbox);
 

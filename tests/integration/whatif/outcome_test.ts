@@ -5,8 +5,8 @@ import { failed, type GroupOutcome, simulateScenario } from "../../../core/featu
 import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/scenario.ts";
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
-import "../../property_seed.ts";
-import { wordingOf } from "../../wording.ts";
+import "../../kit/property_seed.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];

@@ -6,7 +6,8 @@ import { MonitorRunner } from "../../../core/agent/monitors/monitor_runner.ts";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
-import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
+import { contextsOn, FakeOs, monitor } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const KIB = 1024;
 const { signal } = new AbortController();

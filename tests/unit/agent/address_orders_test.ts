@@ -7,7 +7,8 @@ import type { GroupOrder, GroupOrdersExtras } from "../../../core/agent/groups/g
 import { delay } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
 import { down, recording, selfFencing, up, withOrders } from "./group_orders_bench.ts";
-import { FakeOs, sleep } from "./helpers.ts";
+import { FakeOs } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const RELEASING: GroupOrdersExtras = { mark: ":g:", releases: { seal: () => [{} as never], fingerprint: () => "1" } };
 

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { timerTest } from "../fake_clock.ts";
 import { selfFencing, up, withOrders } from "./group_orders_bench.ts";
-import { FakeOs, resource, sleep } from "./helpers.ts";
+import { FakeOs, resource } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 for (const hasFired of [true, false]) {
   const outcome = hasFired ? "waits for the switch that has killed it" : "fails by itself without a switch at work";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { FatalErrorHandler, type FatalErrorPorts } from "../../../core/agent/fatal_errors.ts";
 import { eventually } from "./helpers.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

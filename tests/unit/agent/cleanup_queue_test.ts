@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { CleanupQueue } from "../../../core/agent/groups/cleanup_queue.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /** Queues startup cleanups that take these times. Returns when each began. */
 function startTimes(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {

@@ -1,7 +1,7 @@
 /** Tests the cluster mark, a hash in each witness record that distinguishes two clusters with the same name. */
 import assert from "node:assert/strict";
 import { ClusterMark } from "../../../core/agent/votes/cluster_mark.ts";
-import { inFolder } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 function open(stateDir, { key = 1, host = "10.0.0.1", remembers = true } = {}) {
   const servers = [{ name: "server1", interconnect: [{ host, port: 29_001 }] }];
@@ -9,7 +9,7 @@ function open(stateDir, { key = 1, host = "10.0.0.1", remembers = true } = {}) {
 }
 
 Deno.test("cluster mark: a cluster recognizes its witness records after a change of key and addresses, and after a rebuild", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const first = await open(directory);
     const mark = first.forWriting();
     await first.saved();
@@ -19,7 +19,7 @@ Deno.test("cluster mark: a cluster recognizes its witness records after a change
   }));
 
 Deno.test("cluster mark: a clone of the machine with another key or other addresses does not inherit it", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const first = await open(directory);
     const mark = first.forWriting();
     await first.saved();

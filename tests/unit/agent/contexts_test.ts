@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
-import { createBench } from "../../conformance/bench.ts";
+import { createBench } from "../../integration/conformance/bench.ts";
 
 Deno.test("contexts: only a context that belongs to a group knows the remaining time of a lease", async () => {
   await using bench = await createBench();

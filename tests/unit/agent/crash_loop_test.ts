@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { CrashLoop } from "../../../core/agent/crash_loop.ts";
 import { clusterOf } from "../../sim/kinds.ts";
-import { inFolder } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const SPEC = clusterOf("three", 1);
 
@@ -17,7 +17,7 @@ Deno.test("crash loop: every third crash is followed by a wait, unless no standb
     [{}, "0000", { ...SPEC, servers: SPEC.servers.slice(0, 2) }],
   ];
   for (const [facts, expected, spec = SPEC] of cases) {
-    await inFolder(async (dir) => {
+    await inDirectory(async (dir) => {
       let waits = "";
       while (waits.length < expected.length) {
         const [loop, crash] = [await CrashLoop.read(dir), new AbortController()];
@@ -31,7 +31,7 @@ Deno.test("crash loop: every third crash is followed by a wait, unless no standb
 });
 
 Deno.test("crash loop: an old or damaged record delays nothing", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     for (const text of [JSON.stringify({ format: 1, starts: 3, atMs: Date.now() - 61_000 }), "{"]) {
       await Deno.writeTextFile(`${dir}/starts.json`, text);
       assert.equal((await CrashLoop.read(dir)).waitMs(SPEC), 0);

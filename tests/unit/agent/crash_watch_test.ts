@@ -5,7 +5,8 @@ import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { isFailedExtraCheck } from "../../../core/cluster/recovery/evidence.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
-import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
+import { contextsOn, FakeOs, monitor } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /** A service over time. */
 interface Life {

@@ -11,7 +11,7 @@ import { clusterOf } from "../../sim/kinds.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { fromText } from "../config/from_text.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -5,7 +5,8 @@ import { elapsed } from "../../../core/base/deadline.ts";
 import { addressLosses } from "../../../plugins/lib/local_address.ts";
 import { timerTest } from "../fake_clock.ts";
 import { selfFencing, unabortable, withOrders } from "./group_orders_bench.ts";
-import { resource, sleep } from "./helpers.ts";
+import { resource } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const [OWN, FLOATING] = [{ ip: "10.0.0.1", prefix: 24 }, { ip: "10.0.0.9", prefix: 32 }];
 const stopTraits = () => ({ fencedBy: "address", occupies: { kind: "address", name: FLOATING.ip } }) as const;

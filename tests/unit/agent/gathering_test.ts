@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { ScanBarrier } from "../../../core/agent/groups/scan_barrier.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /**
  * Runs startup cleanups whose stop commands take these times. Returns when each may scan for leftover processes, or

@@ -4,7 +4,8 @@ import type { CloudCalls } from "../../../core/agent/contexts.ts";
 import { type GroupOrder, GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
-import { contextsOn, FakeOs, group, resource, sleep } from "./helpers.ts";
+import { contextsOn, FakeOs, group, resource } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 interface Bench {
   os: FakeOs;

@@ -8,17 +8,7 @@ import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "../../../core/os/os.ts";
 import type { MonitorPlugin, PluginLog, ResourcePlugin, TieBreakerPlugin } from "../../../core/plugin/contract.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
-
-/** Runs `work` in a temporary directory, and removes the directory afterwards. */
-export async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir();
-  try {
-    await work(dir);
-  } finally {
-    await removeDirectory(dir);
-  }
-}
+import { sleep } from "../../kit/wait.ts";
 
 /**
  * Polls `ask` every few milliseconds until it returns true. Fails after `ms`, which is generous because the machine may
@@ -30,10 +20,6 @@ export async function eventually(what: string, ask: () => boolean | Promise<bool
     if (performance.now() > untilMs) throw new Error(`it did not happen within ${ms} ms: ${what}`);
     await sleep(5);
   }
-}
-
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 /** Ports of the loopback address that were free a moment ago, for UDP and for TCP. */

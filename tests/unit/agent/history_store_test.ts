@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { faultOf, HISTORY_FILE, Store, STORE_LIMITS } from "../../../core/features/history/store.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
-import { inFolder } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -34,7 +34,7 @@ function opened(dir: string, work: (store: Store) => void, limits = STORE_LIMITS
 }
 
 Deno.test("history: records are read back unchanged, oldest first, also after a restart", () =>
-  inFolder((dir) => {
+  inDirectory((dir) => {
     const online = line(1, {
       cause: 7,
       event: {
@@ -60,7 +60,7 @@ Deno.test("history: records are read back unchanged, oldest first, also after a 
   }));
 
 Deno.test("history: only the latest liveness record of an incarnation is kept, and it accompanies any other record", () =>
-  inFolder((dir) => {
+  inDirectory((dir) => {
     opened(dir, (store) => {
       for (const atMs of [10, 20]) store.append([line(0, { atMs, event: { type: "alive" } })]);
       store.append(lines(1, 10));
@@ -73,7 +73,7 @@ Deno.test("history: only the latest liveness record of an incarnation is kept, a
   }));
 
 Deno.test("history: age and size are limited, and the latest records stay", () =>
-  inFolder((dir) => {
+  inDirectory((dir) => {
     const limits = { maxBytes: 200_000, maxAgeMs: HOUR_MS, fullBytes: 400_000 };
     opened(dir, (store) => {
       store.append([line(1, { wallMs: Date.now() - 2 * HOUR_MS })]);
@@ -88,7 +88,7 @@ Deno.test("history: age and size are limited, and the latest records stay", () =
   }));
 
 Deno.test("history: on a full disk an append is all or nothing, and writing resumes when there is space", () =>
-  inFolder((dir) => {
+  inDirectory((dir) => {
     opened(dir, (store) => {
       store.append(lines(1, 10));
       assert.throws(() => store.append(lines(10, 5_000)), (thrown) => faultOf(thrown).kind === "full");
@@ -99,7 +99,7 @@ Deno.test("history: on a full disk an append is all or nothing, and writing resu
   }));
 
 Deno.test("history: a corrupt file is set aside, and a new one is created", () =>
-  inFolder((dir) => {
+  inDirectory((dir) => {
     Deno.writeTextFileSync(join(dir, HISTORY_FILE), "no database, but long enough to look like one ".repeat(100));
     assert.throws(() => Store.open(dir), (thrown) => faultOf(thrown).kind === "damaged");
     const path = Store.setAside(dir);
@@ -112,7 +112,7 @@ Deno.test("history: a corrupt file is set aside, and a new one is created", () =
   }));
 
 Deno.test("history: a file of another schema version is left untouched, even if the version is only in the write-ahead log", () =>
-  inFolder((dir) => {
+  inDirectory((dir) => {
     opened(dir, (store) => store.append(lines(1, 3)));
     const path = join(dir, HISTORY_FILE);
     const bytes = Deno.readFileSync(path);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { identify, IdentityError } from "../../../core/agent/identity.ts";
 import { KeyError, MIN_KEY_BYTES, newKey, readKeys } from "../../../core/agent/keys/key.ts";
 import type { ServerConfig } from "../../../core/config/config.ts";
-import { inFolder } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const SERVERS: ServerConfig[] = [
   { name: "server1", interconnect: [{ host: "10.0.110.10", port: 7710 }] },
@@ -54,7 +54,7 @@ async function keyFile(dir: string, text: string, mode = 0o600): Promise<string>
 }
 
 Deno.test("a new key is accepted with or without a final newline, and no two are alike", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const key = newKey();
     assert.match(key, /^[0-9a-f]{64}$/);
     assert.notEqual(key, newKey());
@@ -67,7 +67,7 @@ Deno.test({
   name: "a key file that others can read or change is refused, with the command that fixes it",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    inFolder(async (dir) => {
+    inDirectory(async (dir) => {
       for (const mode of [0o644, 0o640, 0o604, 0o620, 0o660]) {
         const path = await keyFile(dir, newKey(), mode);
         await assert.rejects(
@@ -80,7 +80,7 @@ Deno.test({
 });
 
 Deno.test("a key that is too short is refused, and its text is not shown", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const short = "s3cret".repeat(6).slice(0, MIN_KEY_BYTES - 1);
     await assert.rejects(
       readKeys(await keyFile(dir, `${short}\n`)),
@@ -92,7 +92,7 @@ Deno.test("a key that is too short is refused, and its text is not shown", () =>
   }));
 
 Deno.test("the error for a missing key file names the command that creates one", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const path = join(dir, "baton.key");
     await assert.rejects(
       readKeys(path),
@@ -104,7 +104,7 @@ Deno.test("the error for a missing key file names the command that creates one",
   }));
 
 Deno.test("a multi-line key, as the preview release accepted it, is one key; a list with a mistake is still refused", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const read = async (text: string) =>
       (await readKeys(await keyFile(dir, text))).map((key) => new TextDecoder().decode(key));
     const [line, key] = ["Ab+/".repeat(16), newKey()];

@@ -3,7 +3,7 @@ import { messageOf } from "../../../core/messages/journal.ts";
 import { join } from "node:path";
 import { Journal, type JournalLine } from "../../../core/agent/journal.ts";
 import { info } from "../../../core/cluster/reasons.ts";
-import { inFolder } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 async function linesOf(path: string): Promise<Record<string, unknown>[]> {
   const text = await Deno.readTextFile(path);
@@ -19,7 +19,7 @@ const reasons = (from: number, to: number) =>
   );
 
 Deno.test("lines reach the file, the memory and the listener in the order in which they were recorded", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const received: JournalLine[] = [];
     const journal = new Journal(dir, "server1", (line) => received.push(line));
     for (let at = 0; at < 50; at += 5) {
@@ -39,7 +39,7 @@ Deno.test("lines reach the file, the memory and the listener in the order in whi
   }));
 
 Deno.test("a line that is recorded just as a write finishes is written too", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const journal = new Journal(dir, "server1", () => {});
     const { writeFile } = Deno;
     let turns = -1;
@@ -69,7 +69,7 @@ Deno.test("a line that is recorded just as a write finishes is written too", () 
   }));
 
 Deno.test("the journal is rotated at its size limit, and only one older file is kept", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const journal = new Journal(dir, "server1", () => {}, 1_000);
     for (let at = 0; at < 90; at++) {
       journal.record(reasons(at, at + 1));
@@ -87,7 +87,7 @@ Deno.test("the journal is rotated at its size limit, and only one older file is 
   }));
 
 Deno.test("a line larger than the size limit does not rotate an empty journal", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const [first, before] = [join(dir, "journal.jsonl"), join(dir, "journal.1.jsonl")];
     await Deno.writeTextFile(before, "before\n");
     const journal = new Journal(dir, "server1", () => {}, 10);
@@ -98,7 +98,7 @@ Deno.test("a line larger than the size limit does not rotate an empty journal", 
   }));
 
 Deno.test("the size of an existing journal counts towards the limit", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await Deno.writeTextFile(join(dir, "journal.jsonl"), "x".repeat(999) + "\n");
     const journal = new Journal(dir, "server1", () => {}, 1_000);
     journal.record(reasons(0, 1));
@@ -108,7 +108,7 @@ Deno.test("the size of an existing journal counts towards the limit", () =>
   }));
 
 Deno.test("a failing disk only loses lines, and they are counted", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const directory = join(dir, "gone");
     const journal = new Journal(directory, "server1", () => {});
     for (let at = 0; at < 6; at += 2) {
@@ -128,7 +128,7 @@ Deno.test("a failing disk only loses lines, and they are counted", () =>
   }));
 
 Deno.test("a listener that throws does not prevent recording", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const journal = new Journal(dir, "server1", () => {
       throw new Error("broken pipe");
     });
@@ -138,7 +138,7 @@ Deno.test("a listener that throws does not prevent recording", () =>
   }));
 
 Deno.test("the memory keeps the latest lines only", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const journal = new Journal(dir, "server1", () => {});
     journal.record(reasons(0, 500));
     assert.equal(journal.recent().length, 200);
@@ -148,7 +148,7 @@ Deno.test("the memory keeps the latest lines only", () =>
   }));
 
 Deno.test("a failing history keeps no line out of the journal, and is reported once", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const reported: string[] = [];
     const listener = (raised: ErrorEvent) => {
       raised.preventDefault();
@@ -171,7 +171,7 @@ Deno.test("a failing history keeps no line out of the journal, and is reported o
   }));
 
 Deno.test("an empty journal does not replace the older file, however much comes at once", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await Deno.writeTextFile(join(dir, "journal.jsonl"), "");
     await Deno.writeTextFile(join(dir, "journal.1.jsonl"), "older");
     const journal = new Journal(dir, "server1", () => {}, 10);

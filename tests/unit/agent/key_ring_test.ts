@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { KeyRing, watchKeys } from "../../../core/agent/keys/key_ring.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { eventually, heartbeatOf, inFolder } from "./helpers.ts";
+import { eventually, heartbeatOf } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const [OLD, NEW, THIRD] = ["old", "new", "third"].map((word) => new TextEncoder().encode(word.repeat(20))) as [
   Uint8Array,
@@ -67,7 +68,7 @@ Deno.test("key ids are equal only for the same key, and do not contain it", () =
 });
 
 Deno.test("a changed key file is loaded; an unusable one is reported once, and changes nothing", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const path = join(dir, "baton.key");
     // Replace the file atomically. A file that is written in place is briefly empty, which would be reported too.
     const write = async (text: string) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
 import { isLasting } from "../../../core/features/history/outage/record.ts";
 import { buildWhyReport, changesOf } from "../../../core/features/history/outage/report.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "../history/recorded.ts";
 

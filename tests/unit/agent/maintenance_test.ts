@@ -10,7 +10,7 @@ import { newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
 import type { ServiceHealth } from "../../../core/os/machine_state.ts";
 import { stack } from "../config/stack.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const [DEFAULT, NO_WAIT] = [await stack(), await stack("maintenanceWait: 0s,")];
 const RUNS: ServiceHealth = { state: "running", detail: "running", restarts: 0, run: "1" };

@@ -15,7 +15,8 @@ import type { HistoryRecord } from "../../../core/features/history/outage/record
 import type { WitnessRecord } from "../../../core/cluster/events.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../../../core/cluster/numbers.ts";
-import { heartbeatOf, inFolder } from "./helpers.ts";
+import { heartbeatOf } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 
@@ -228,7 +229,7 @@ Deno.test("an impossible number in the stored state is rejected", () => {
 /** Stores `state` under `number` with a valid checksum, and returns what the agent loads. */
 async function recalled(state: DurableState, number = 1) {
   let found!: Awaited<ReturnType<StateFile["load"]>>;
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const sha256 = createHash("sha256").update(JSON.stringify([number, state])).digest("hex");
     for (const name of ["state.json", "state.before.json"]) {
       const envelope = { format: 1, cluster: "c", server: "server1", number, sha256, state };

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
-import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
+import { contextsOn, FakeOs, monitor } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /** Runs checks that take these times, and returns whether one is overdue at each of the times `atMs`. */
 async function overdueAt(intervalMs: number, tookMs: number[], atMs: number[]): Promise<boolean[]> {

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { delay, until } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
 import { down, selfFencing, up, withOrders } from "./group_orders_bench.ts";
-import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
+import { eventually, FakeOs, resource } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
 const told = (answers) =>

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { reconfigure, type ReconfigureParts } from "../../../core/features/apply/reconfigure.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { read, yaml } from "../config/fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

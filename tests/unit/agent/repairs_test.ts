@@ -6,7 +6,8 @@ import type { Reason } from "../../../core/cluster/reasons.ts";
 import { AddressRepairs } from "../../../core/cluster/recovery/address_repairs.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
-import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
+import { contextsOn, FakeOs, monitor } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const WRONG: Verdict = { status: "error", code: 8, symptom: "route-elsewhere", message: "it leads elsewhere" };
 const RIGHT = normal("it leads here");

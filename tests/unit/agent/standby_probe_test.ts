@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { StandbyProbe } from "../../../core/agent/watchers/standby_probe.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";
 import exec from "../../../plugins/exec/resource.ts";
 import filesystem from "../../../plugins/filesystem/resource.ts";

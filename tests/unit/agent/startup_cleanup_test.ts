@@ -3,7 +3,8 @@ import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
 import { hasBooted } from "../../../core/agent/groups/group_startup.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { recording, withOrders } from "./group_orders_bench.ts";
-import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";
+import { contextsOn, FakeOs, group, resource } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import script from "../../../plugins/script/resource.ts";
 
 Deno.test("startup cleanup stops everything, addresses first, and reports what is left", async () => {
@@ -98,7 +99,7 @@ Deno.test("a missing stop program on the group's own disk is no failure on a ser
 });
 
 Deno.test("an agent knows whether the machine has booted since the previous agent ran", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const answers = [];
     for (const boot of ["a", "a", "b", undefined, "b"]) answers.push(await hasBooted(dir, boot));
     assert.deepEqual(answers, [false, false, true, false, false]);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
-import { inFolder } from "./helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { withSlowSyncs } from "./slow_syncs.ts";
 
 const OWNER = { cluster: "c", server: "server1" };
@@ -22,7 +22,7 @@ async function killed(dir: string): Promise<[string, string]> {
 }
 
 Deno.test("state that a killed agent left in the page cache is synced before it is used, and the other file is not touched", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const paths = await killed(dir);
     const texts = () => Promise.all(paths.map((path) => Deno.readTextFile(path)));
     const left = await texts();
@@ -39,7 +39,7 @@ Deno.test("state that a killed agent left in the page cache is synced before it 
   }));
 
 Deno.test("stored state that can't be synced is not used", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await killed(dir);
     const { syncData } = Deno.FsFile.prototype;
     Object.assign(Deno.FsFile.prototype, { syncData: () => Promise.reject(new Error("input/output error")) });

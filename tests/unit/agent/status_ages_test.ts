@@ -3,9 +3,9 @@ import type { AgentView } from "../../../core/agent/view.ts";
 import { StatusAges } from "../../../core/agent/status_ages.ts";
 import { describeView } from "../../../core/messages/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 Deno.test("status ages: problems, the verdict and the locations of groups show how long they have lasted", () => {
   let world: World | undefined;

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { monitorPartsOf } from "../../../core/agent/monitors/monitor_parts.ts";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { timerTest } from "../fake_clock.ts";
-import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
+import { contextsOn, FakeOs, monitor } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 timerTest("a timeout is strict under `healthy`, and if it is explicitly recovered", async () => {
   const cases = [

@@ -1,7 +1,8 @@
 /** Tests starts whose processes Baton can't track. */
 import assert from "node:assert/strict";
 import { up, withOrders } from "./group_orders_bench.ts";
-import { FakeOs, resource, sleep } from "./helpers.ts";
+import { FakeOs, resource } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 import service from "../../../plugins/service/resource.ts";
 

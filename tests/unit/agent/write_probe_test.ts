@@ -5,7 +5,7 @@ import type { ClusterConfig } from "../../../core/config/config.ts";
 import type { PluginContext, WitnessPlugin, WitnessRecordText } from "../../../core/plugin/contract.ts";
 import { refusalFault } from "../../../plugins/etcd/fault.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "./helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const KEY = "c/.probe-server1";
 const FULL = new Fault(5, "full", { uncertain: true });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { abortedFault } from "../../../core/aws/aws_fault.ts";
 import { subnetCidrsOf } from "../../../core/aws/shapes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

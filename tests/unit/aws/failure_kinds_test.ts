@@ -7,7 +7,7 @@ import { classify, isForbidden, isPermanent } from "../../../core/aws/failure.ts
 import type { FailureKind } from "../../../core/aws/failure_kinds.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { causesOf } from "../../../core/explain/codes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Resolver } from "../../../core/base/resolver.ts";
-import { sleep } from "../agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 
 const [OLD, NEW] = [["10.0.0.1"], ["10.0.0.2"]];

@@ -3,7 +3,7 @@ import { drainProgress } from "../../../core/cli/operations/progress.ts";
 import { describeView } from "../../../core/messages/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

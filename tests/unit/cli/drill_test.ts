@@ -6,7 +6,7 @@ import { drillText, verdictOf } from "../../../core/features/drill/text.ts";
 import { type Check, measuredOutage } from "../../../core/features/drill/measured_outage.ts";
 import type { DrillParams, DrillRun } from "../../../core/features/drill/run_drill.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

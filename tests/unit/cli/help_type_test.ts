@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { typeHelp } from "../../../core/cli/help_type.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

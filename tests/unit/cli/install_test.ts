@@ -6,8 +6,8 @@ import { installExecutable, isHiddenFromSudo } from "../../../core/features/inst
 import { powerOffFindings } from "../../../core/features/preflight/cloud.ts";
 import { foreignUnitIn } from "../../../core/os/linux/systemd_unit.ts";
 import { withIds } from "../../../core/aws/own_interfaces.ts";
-import { inFolder } from "../agent/helpers.ts";
-import { wordingOf } from "../../wording.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -42,7 +42,7 @@ Deno.test("install: sudo on RHEL needs a link in /usr/bin", () => {
 });
 
 Deno.test("install: the link for sudo is also made for an executable that is already in place", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const [download, local, link, sudoers] = ["download", "local", "link", "sudoers"].map((name) => `${dir}/${name}`);
     await Deno.writeTextFile(download, "program");
     await Deno.writeTextFile(sudoers, "Defaults secure_path = /sbin:/bin:/usr/sbin:/usr/bin\n");
@@ -54,7 +54,7 @@ Deno.test("install: the link for sudo is also made for an executable that is alr
   }));
 
 Deno.test("restart: it refuses a program whose SELinux label keeps systemd from running it", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const check = async (enforce, label) => {
       await Deno.writeTextFile(`${dir}/enforce`, enforce);
       const shown = "ExecStart={ path=/usr/local/bin/baton ; argv[]=/usr/local/bin/baton run ; ignore_errors=no }\n";

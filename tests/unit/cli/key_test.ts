@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { MIN_KEY_BYTES, newKey } from "../../../core/agent/keys/key.ts";
 import { UsageError, WorkError } from "../../../core/cli/command.ts";
 import { key } from "../../../core/cli/key.ts";
-import { lacks } from "../../needs.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { lacks } from "../../kit/needs.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const YAML = `
 cluster: c
@@ -17,7 +17,7 @@ groups:
 `;
 
 async function inCluster(work: (config: string, keys: () => Promise<string[]>) => Promise<void>): Promise<void> {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     const config = join(dir, "cluster.yaml");
     await Deno.writeTextFile(config, YAML);
     const path = join(dir, "baton.key");

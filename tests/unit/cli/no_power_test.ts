@@ -6,7 +6,7 @@ import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { statusOf } from "./healthy_status.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

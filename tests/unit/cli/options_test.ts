@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { UsageError } from "../../../core/cli/command.ts";
 import type { OptionNames } from "../../../core/cli/command.ts";
 import { readOptions } from "../../../core/cli/options.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -1,4 +1,4 @@
-/** In each outage of `tests/scenarios`, `status`, `health` and `why` name the same next step. */
+/** In each outage of `tests/sim/scenarios`, `status`, `health` and `why` name the same next step. */
 import assert from "node:assert/strict";
 import { healthOf } from "../../../core/cli/health.ts";
 import { renderWhyReport } from "../../../core/features/history/why_text.ts";
@@ -8,11 +8,11 @@ import { styleFor } from "../../../core/base/style.ts";
 import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
 import { currentStateOf } from "../../../core/http/current_state.ts";
 import { describeView } from "../../../core/messages/view.ts";
-import { parse } from "../../scenarios/transcript.ts";
+import { parse } from "../../sim/scenarios/transcript.ts";
 import { RecordedCluster } from "../history/recorded.ts";
 import { statusOf } from "./healthy_status.ts";
 
-const SCENARIOS = new URL("../../scenarios/", import.meta.url);
+const SCENARIOS = new URL("../../sim/scenarios/", import.meta.url);
 const GROUP = "failover1";
 /** The parts of a status that only a real agent has. */
 const NO_AGENT = { witness: null, fence: null, preflight: null, changes: {}, lasting: undefined };

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { listPlugins } from "../../../core/features/plugin_kit/list.ts";
 import { newPlugin } from "../../../core/features/plugin_kit/new.ts";
 import { testPlugin } from "../../../core/features/plugin_kit/test.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("plugin new creates the directory for a script, and overwrites no script", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const dir = join(directory, "etc", "plugins"), script = join(dir, "disk.sh");
     assert.equal(await newPlugin(["disk.sh", "--dir", dir, "--json"]), 0);
     assert.match(await Deno.readTextFile(script), /^#!\/bin\/sh\n/);
@@ -16,7 +16,7 @@ Deno.test("plugin new creates the directory for a script, and overwrites no scri
   }));
 
 Deno.test("plugin list shows a script's own options, and plugin test accepts the name of its type", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const config = ["-c", join(directory, "cluster.yaml"), "--json"], { log } = console;
     let printed = "";
     console.log = (text: string) => void (printed = text);

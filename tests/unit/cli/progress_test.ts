@@ -4,7 +4,7 @@ import { localClock } from "../../../core/base/local_time.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import { type DescribedGroup, type DescribedView, describeWhy } from "../../../core/messages/view.ts";
 import { drainProgress, type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

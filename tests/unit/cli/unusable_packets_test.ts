@@ -15,7 +15,7 @@ import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts
 import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
 import { explainName } from "../../../core/explain/subject.ts";
 import { readFrom } from "../http/endpoint.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

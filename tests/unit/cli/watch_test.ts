@@ -3,7 +3,7 @@ import { WorkError } from "../../../core/cli/command.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { pollAndDraw, type PollStatus, renderFrame } from "../../../core/cli/status/watch.ts";
 import { statusOf } from "./healthy_status.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

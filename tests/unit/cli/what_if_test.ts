@@ -5,7 +5,7 @@ import { faultsIn, type WhatIfResult } from "../../../core/features/whatif/reque
 import { DEFAULT_TIMES } from "../../../core/features/whatif/model/scenario.ts";
 import { RecordedCluster } from "../history/recorded.ts";
 import { endpointOf } from "../http/endpoint.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

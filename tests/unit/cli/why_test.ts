@@ -14,7 +14,7 @@ import { BEGAN_MS, sampleOutage } from "../http/sample_outage.ts";
 import { statusOf } from "./healthy_status.ts";
 import { info, type Reason } from "../../../core/cluster/reasons.ts";
 import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "../history/recorded.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 function cluster(options: string, third = "witness") {
   let world!: World;

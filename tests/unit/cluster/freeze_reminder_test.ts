@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { overrules } from "../../../core/cluster/protocol/message.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 function frozen(...commands: string[]) {
   let world: World | undefined;

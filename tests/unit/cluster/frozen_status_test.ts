@@ -1,7 +1,7 @@
 /** Tests that the status of a freeze is accurate, because operators rely on it to stop agents. */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 const THREE = "servers=server1,server2,server3";
 const stage = (...commands: string[]) => stageOf(THREE, ...commands);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 Deno.test("one hang costs two groups their leases, and counts once", () => {
   const groups = ["group a resources=a1", "group b resources=b1"];

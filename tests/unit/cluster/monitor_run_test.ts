@@ -12,7 +12,7 @@ import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { ExecResult } from "../../../core/os/exec_result.ts";
 import { sanitizeVerdict } from "../../../core/plugin/verdict.ts";
 import { ocfVerdict } from "../../../plugins/ocf/monitor.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

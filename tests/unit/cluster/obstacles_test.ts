@@ -6,7 +6,7 @@ import { problemsOf } from "../../../core/problems/problems.ts";
 import { moveTargets } from "../../../core/problems/standbys.ts";
 import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 import { heartbeatOf } from "../agent/helpers.ts";
 
 const BROKEN: Obstacle = { kind: "preflight", group: "g", name: "db", blocks: true, code: 5, message: "missing" };

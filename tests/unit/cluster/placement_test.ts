@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { clause } from "../../../core/messages/why.ts";
 import { type Candidate, place } from "../../../core/cluster/groups/placement.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

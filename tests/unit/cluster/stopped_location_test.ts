@@ -1,6 +1,6 @@
 /** When a server that can't reach the active one may say that a stopped group is down. */
 import assert from "node:assert/strict";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 Deno.test("stopped group: its location is unknown while another voter still hears the active server", () => {
   let world;

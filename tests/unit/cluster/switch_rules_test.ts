@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fireSwitch, firingDeadlineMs } from "../../../core/cluster/stopping/switch_rules.ts";
-import { sleep } from "../agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 
 const TIMES = { sharesMs: 500, poolMs: 8_000, stopTimeMs: 0, killsFirst: true, overtimeMs: 100, commands: 1 };

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { warningLines } from "../../../core/cli/config_file.ts";
 import { problemsOf, read, yaml } from "../config/fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

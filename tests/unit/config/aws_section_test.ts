@@ -1,7 +1,7 @@
 /** Tests mistakes in the `aws` section of `cluster.yaml`. */
 import assert from "node:assert/strict";
 import { problemsOf, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

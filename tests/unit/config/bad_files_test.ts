@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { placeOf, problemsIn, problemsOf, read, unnumbered, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -12,7 +12,7 @@ import { ocfFamily } from "../../../plugins/ocf/family.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { unnumbered, yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { failureSummaries } from "../../../core/config/failure_summary.ts";
 import { exampleLoader } from "./examples.ts";
 import { fromText } from "./from_text.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -5,7 +5,7 @@ import type { MonitorConfig } from "../../../core/config/config.ts";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { read, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

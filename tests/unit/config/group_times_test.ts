@@ -6,7 +6,7 @@ import { toSpec } from "../../../core/config/spec.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
 import { exampleLoader } from "./examples.ts";
 import { fromText } from "./from_text.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -1,7 +1,7 @@
 /** Where the status endpoint may listen. */
 import assert from "node:assert/strict";
 import { placeOf, problemsIn, read, unnumbered, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

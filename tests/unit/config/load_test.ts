@@ -4,7 +4,7 @@ import { MAX_FILE_BYTES } from "../../../core/config/document.ts";
 import { defaultStateDir, loadConfig } from "../../../core/config/load.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { fakeLoader, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

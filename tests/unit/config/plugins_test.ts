@@ -6,7 +6,7 @@ import type { PluginModule } from "../../../core/plugin/registry.ts";
 import type { PluginSettings } from "../../../core/plugin/settings.ts";
 import { FAKE_TABLE, yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { toSpec } from "../../../core/config/spec.ts";
 import { placeOf, problemsIn, read, unnumbered, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

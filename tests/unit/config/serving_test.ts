@@ -10,7 +10,7 @@ import { toSpec } from "../../../core/config/spec.ts";
 import { exampleLoader } from "./examples.ts";
 import { yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { stopLoadWarnings } from "../../../core/config/stop_load.ts";
 import { read, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -10,7 +10,7 @@ import {
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { feedEveryMs, resetWithinMs, watchdogProblems } from "../../../core/config/watchdog.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

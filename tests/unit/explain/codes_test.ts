@@ -6,7 +6,7 @@ import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { literalCodes, namedCodes, reach, sourcesBelow, unnumbered } from "./scan_codes.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

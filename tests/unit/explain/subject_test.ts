@@ -5,7 +5,7 @@ import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
 import type { Explanation } from "../../../core/explain/explanation.ts";
 import { failuresIn } from "../../../core/explain/facts.ts";
 import { explainName, knownNames } from "../../../core/explain/subject.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

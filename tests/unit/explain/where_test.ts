@@ -1,7 +1,7 @@
 import { localClock } from "../../../core/base/local_time.ts";
 import type { GroupView } from "../../../core/cluster/view.ts";
 import { whereIs } from "../../../core/explain/where.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

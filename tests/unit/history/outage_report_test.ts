@@ -9,7 +9,7 @@ import { outageTitle } from "../../../core/messages/outage.ts";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { beginningText, phaseText } from "../../../core/features/history/outage/text.ts";
 import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "./recorded.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
 import { describeOutage } from "../../../core/features/history/outage/text.ts";
 import { BEGIN_MS, RecordedCluster } from "./recorded.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -4,7 +4,7 @@
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 /** The wall clock of the first server at the start of the simulation, in milliseconds since 1970. */
 export const BEGIN_MS = 1_800_000_000_000;

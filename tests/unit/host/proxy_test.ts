@@ -6,7 +6,7 @@ import { errorOf, failureOf } from "../../../core/drop_ins/failure.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
 import { errorMessage } from "../error_message.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

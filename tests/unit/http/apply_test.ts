@@ -2,7 +2,7 @@ import type { ApplyRequest } from "../../../core/features/apply/apply_request.ts
 import assert from "node:assert/strict";
 import { type ApplyOutcome, ApplyRefused } from "../../../core/features/apply/coordinator.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

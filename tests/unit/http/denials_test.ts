@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { Denials, MAX_DENIALS } from "../../../core/http/app.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -6,7 +6,7 @@ import type { StatusSource } from "../../../core/http/source.ts";
 import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { endpointOf, journalOf, operationsOf, TOKEN } from "./endpoint.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

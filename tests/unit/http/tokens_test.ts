@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hashesPath, isToken, newToken, readHashes } from "../../../core/http/tokens.ts";
 import { InvalidTokenLimiter, MAX_INVALID_TOKENS } from "../../../core/http/access.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("tokens: a token names its own permission", () => {
   const texts = [newToken("view"), newToken("operate"), "baton-view-1"];
@@ -15,7 +15,7 @@ Deno.test("tokens: IPv4 clients on an IPv6 socket don't block each other", () =>
 });
 
 Deno.test("tokens: there are none without their file, but an unreadable file is an error", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     assert.deepEqual(await readHashes(directory), {});
     await Deno.mkdir(hashesPath(directory));
     await assert.rejects(readHashes(directory));

@@ -1,9 +1,9 @@
 /** Tests how the network lab measures outages, and how its ledger of client requests detects a split brain. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Answer } from "../../lab/client.ts";
-import { Ledger } from "../../lab/random_faults/ledger.ts";
-import { lengthMs, outagesOf, spreadOf, united } from "../../lab/random_faults/outages.ts";
+import type { Answer } from "../../lab/network/client.ts";
+import { Ledger } from "../../lab/network/random_faults/ledger.ts";
+import { lengthMs, outagesOf, spreadOf, united } from "../../lab/network/random_faults/outages.ts";
 
 const answer = (number: number, who: string, epoch: number, givenMs = number): Answer => ({
   atMs: givenMs + 1,

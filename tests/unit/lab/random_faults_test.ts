@@ -1,9 +1,9 @@
 /** Tests the random faults of the network lab, and its calculation of when the cluster was able to serve. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { RECOVERY_MS, TOLERATED_STALL_MS } from "../../lab/bounds.ts";
-import { longestAbleMs } from "../../lab/random_faults/ability.ts";
-import { draw, nameOf } from "../../lab/random_faults/draw.ts";
+import { RECOVERY_MS, TOLERATED_STALL_MS } from "../../lab/network/bounds.ts";
+import { longestAbleMs } from "../../lab/network/random_faults/ability.ts";
+import { draw, nameOf } from "../../lab/network/random_faults/draw.ts";
 
 const VOTERS = ["a", "b", "w"];
 const SERVERS = ["a", "b"];

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import { messageOf } from "../../../core/messages/journal.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
 const refused = { kind: "traffic-refused", what: "packet", why: { kind: "no-key" } } as const;
 
-/** Journal events that the agent reports itself. The scenarios in `tests/scenarios` cover the engine's messages. */
+/** Journal events that the agent reports itself. The scenarios in `tests/sim/scenarios` cover the engine's messages. */
 const EVENTS: readonly JournalEvent[] = [
   { kind: "state-unreadable", path: "/s/state.json", message: "/s/state.json is torn", kept: "/s/state.json.torn" },
   { kind: "state-missing", path: "/s/state.json" },

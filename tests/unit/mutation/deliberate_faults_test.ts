@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { EQUIVALENT } from "../../mutation/equivalent.ts";
-import { MUTANTS } from "../../sim/mutants.ts";
+import { EQUIVALENT } from "../../sim/random_mutations/equivalent.ts";
+import { MUTANTS } from "../../sim/mutations/mutants.ts";
 
 Deno.test("every deliberate fault of the engine matches exactly one place in the source", async () => {
   const misfits: string[] = [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { TestFinder } from "../../mutation/test_finder.ts";
+import { TestFinder } from "../../sim/random_mutations/test_finder.ts";
 
 Deno.test("mutants: a file is tested by the tests that reach it, first by those on the same topic, then by the nearest", async () => {
   const sources: Record<string, string> = {
@@ -12,9 +12,10 @@ Deno.test("mutants: a file is tested by the tests that reach it, first by those 
     "tests/unit/room/cup_test.ts": 'import "../../../core/room/other.ts";',
     "tests/unit/room/types_test.ts": 'import "../../../core/room/types.ts";',
     "tests/integration/room/shelf_test.ts": 'import "../../../core/room/cup_shelf.ts";',
-    "tests/environment/room/cup_shelf_test.ts": 'import "../../../core/room/other.ts";\nimport "./started.ts";',
-    "tests/environment/room/started.ts": "export const program = Deno.execPath();",
-    "tests/e2e/room_test.ts": 'import "../../core/room/cup_shelf.ts";',
+    "tests/integration/environment/room/cup_shelf_test.ts":
+      'import "../../../../core/room/other.ts";\nimport "./started.ts";',
+    "tests/integration/environment/room/started.ts": "export const program = Deno.execPath();",
+    "tests/e2e/agents/room_test.ts": 'import "../../../core/room/cup_shelf.ts";',
   };
   const root = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
@@ -25,13 +26,15 @@ Deno.test("mutants: a file is tested by the tests that reach it, first by those 
     const judges = await TestFinder.of(root, Object.keys(sources));
     const tests = judges.testsOf("core/room/cup_shelf.ts");
     assert.deepEqual(tests, [
-      "tests/environment/room/cup_shelf_test.ts",
+      "tests/integration/environment/room/cup_shelf_test.ts",
       "tests/integration/room/shelf_test.ts",
       "tests/unit/room/cup_test.ts",
       "tests/unit/far/cup_test.ts",
       "tests/unit/far/far_test.ts",
     ]);
-    assert.deepEqual(tests.filter((test) => judges.runsElsewhere(test)), ["tests/environment/room/cup_shelf_test.ts"]);
+    assert.deepEqual(tests.filter((test) => judges.runsElsewhere(test)), [
+      "tests/integration/environment/room/cup_shelf_test.ts",
+    ]);
   } finally {
     await Deno.remove(root, { recursive: true });
   }

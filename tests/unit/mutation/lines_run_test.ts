@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LinesRun } from "../../mutation/lines_run.ts";
+import { LinesRun } from "../../sim/random_mutations/lines_run.ts";
 
 /** Returns the covered lines of a file, given each line's count in the coverage report and its source. */
 function runOf(...lines: [count: number | null, source: string][]): number[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Mutant } from "../../mutation/select.ts";
-import { failedTestIn, NoticedBy } from "../../mutation/noticed_by.ts";
+import type { Mutant } from "../../sim/random_mutations/select.ts";
+import { failedTestIn, NoticedBy } from "../../sim/random_mutations/noticed_by.ts";
 
 const MUTANT: Mutant = { file: "core/a.ts", line: 1, what: "turned round", from: "a < b", to: "a > b" };
 const FILE = "tests/unit/a/b_test.ts";

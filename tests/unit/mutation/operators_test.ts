@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { faultsOf, matters, withFault } from "../../mutation/operators.ts";
+import { faultsOf, matters, withFault } from "../../sim/random_mutations/operators.ts";
 
 const SOURCE = `
 interface Shape {

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
-import type { Mutant } from "../../mutation/select.ts";
-import { Saved } from "../../mutation/saved.ts";
+import type { Mutant } from "../../sim/random_mutations/select.ts";
+import { Saved } from "../../sim/random_mutations/saved.ts";
 
 const mutant = (line: number): Mutant => ({
   file: "core/a.ts",

@@ -6,7 +6,7 @@ import type { JournalLine } from "../../../core/agent/journal.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
 import { SavedStateStore } from "../../../core/features/notify/saved_state.ts";
 import { Notifier } from "../../../core/features/notify/notifier.ts";
-import { sleep } from "../agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 import { healthy } from "../problems/healthy.ts";
 import { receiverConfig } from "./alerts.ts";

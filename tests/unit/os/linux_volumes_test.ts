@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { LinuxVolumes } from "../../../core/os/linux/volumes.ts";
 import { escaped, parseMounts } from "../../../core/os/linux/mount_table.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("linux: the table of mounts, with names that have blanks, and disks that became read-only", () => {
   const table = `22 1 259:2 / / rw,relatime shared:1 - ext4 /dev/nvme0n1p1 rw
@@ -19,7 +19,7 @@ Deno.test("linux: the table of mounts, with names that have blanks, and disks th
 });
 
 Deno.test("linux: finds disks by their names, and EBS volumes by their serial numbers", async () => {
-  await inFolder(async (root) => {
+  await inDirectory(async (root) => {
     const disk = join(root, "sys/class/block/nvme1n1");
     await Deno.mkdir(join(disk, "device"), { recursive: true });
     await Deno.mkdir(join(root, "dev/disk/by-uuid"), { recursive: true });
@@ -40,7 +40,7 @@ Deno.test("linux: finds disks by their names, and EBS volumes by their serial nu
 });
 
 Deno.test("linux: finds what is mounted of a disk, also of its partitions and of what is built on them", async () => {
-  await inFolder(async (root) => {
+  await inDirectory(async (root) => {
     const block = join(root, "sys/class/block");
     const device = async (name: string, number: string, node: string) => {
       await Deno.mkdir(join(block, name, "holders"), { recursive: true });
@@ -77,7 +77,7 @@ Deno.test("linux: finds what is mounted of a disk, also of its partitions and of
 });
 
 Deno.test("linux: a file system whose disk was removed does not count as responsive", async () => {
-  await inFolder(async (root) => {
+  await inDirectory(async (root) => {
     const signal = new AbortController().signal;
     const mount = { path: root, device: "/dev/nvme1n1", number: "259:1", fsType: "ext4", readOnly: false };
     const volumes = new LinuxVolumes(root);
@@ -93,7 +93,7 @@ Deno.test("linux: a file system whose disk was removed does not count as respons
 });
 
 Deno.test("linux: finds a disk by a label with blanks, as udev writes it", async () => {
-  await inFolder(async (root) => {
+  await inDirectory(async (root) => {
     await Deno.mkdir(join(root, "sys/class/block/sdb1"), { recursive: true });
     await Deno.writeTextFile(join(root, "sys/class/block/sdb1/dev"), "8:17\n");
     await Deno.mkdir(join(root, "dev/disk/by-label"), { recursive: true });
@@ -105,7 +105,7 @@ Deno.test("linux: finds a disk by a label with blanks, as udev writes it", async
 });
 
 Deno.test("linux: a disk is in use while the kernel holds its file system, even after it has left the mount table", async () => {
-  await inFolder(async (root) => {
+  await inDirectory(async (root) => {
     const volumes = new LinuxVolumes(root);
     // No process of this machine has a disk of that number.
     const users = () => volumes.copies({ name: "/dev/baton1", number: "4095:1" }, new AbortController().signal);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { machineFacts, mountOf } from "../../../core/os/machine_facts.ts";
 import type { MachineFacts } from "../../../core/os/os.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const MOUNTS = `22 1 259:2 / / rw,relatime shared:1 - ext4 /dev/nvme0n1p1 rw
 30 22 259:5 / /var/lib/baton rw,relatime shared:2 - xfs /dev/nvme1n1 rw
@@ -21,7 +21,7 @@ async function on(
   links: Files,
   work: (facts: (dir: string) => MachineFacts) => void | Promise<void>,
 ): Promise<void> {
-  await inFolder(async (root) => {
+  await inDirectory(async (root) => {
     for (const [path, text] of Object.entries(files)) {
       await Deno.mkdir(dirname(join(root, path)), { recursive: true });
       await Deno.writeTextFile(join(root, path), text);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { unitOf } from "../../../core/os/linux/leave_cgroup.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const OWN = "/system.slice/baton.service";
 const V2 = "36 25 0:30 / /sys/fs/cgroup rw,nosuid shared:9 - cgroup2 cgroup2 rw\n";
@@ -26,7 +26,7 @@ const CASES = [
 
 for (const [name, mountinfo, cgroup, unit] of CASES) {
   Deno.test(`the agent's unit is read from the hierarchy that systemd uses: ${name}`, () =>
-    inFolder(async (proc) => {
+    inDirectory(async (proc) => {
       await Deno.mkdir(join(proc, "self"));
       await Deno.writeTextFile(join(proc, "self", "mountinfo"), mountinfo);
       await Deno.writeTextFile(join(proc, "self", "cgroup"), `${cgroup}\n`);

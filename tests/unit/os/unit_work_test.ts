@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { parseUnits, type Unit } from "../../../core/os/linux/unit_family.ts";
 import { quoteLog } from "../../../core/os/linux/unit_journal.ts";
 import { isStarting, jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "../../../core/os/linux/unit_work.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

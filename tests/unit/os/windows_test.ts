@@ -1,4 +1,4 @@
-/** Tests the pure parts of the Windows support. `tests/windows` has the rest. */
+/** Tests the pure parts of the Windows support. `tests/lab/windows` has the rest. */
 import assert from "node:assert/strict";
 import { revokeReadCommand, untrustedWriter } from "../../../core/base/windows_rights.ts";
 import { ipIn, newAddressRow, socketAddress } from "../../../core/os/windows/addresses.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parseOption, parseOptions } from "../../../core/plugin/option_values.ts";
 import type { OptionSpec } from "../../../core/plugin/options.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -1,4 +1,4 @@
-/** Tests the type `bgp` against canned output of BIRD 2. `tests/bgp` uses the real program. */
+/** Tests the type `bgp` against canned output of BIRD 2. `tests/interop/bgp` uses the real program. */
 import assert from "node:assert/strict";
 import { filesOf } from "../../../plugins/bgp/bird_config.ts";
 import { addressProblems, type BgpOptions } from "../../../plugins/bgp/options.ts";

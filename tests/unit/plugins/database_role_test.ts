@@ -5,7 +5,7 @@ import { Engine } from "../../../core/cluster/engine.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { databaseMonitor } from "../../../plugins/lib/database_monitor.ts";
-import { sleep } from "../agent/helpers.ts";
+import { sleep } from "../../kit/wait.ts";
 import { stack } from "../config/stack.ts";
 import { timerTest } from "../fake_clock.ts";
 

@@ -6,7 +6,7 @@ import { builtIns } from "../../../plugins/mod.ts";
 import eip from "../../../plugins/aws-eip/monitor.ts";
 import secondary from "../../../plugins/aws-secondary-ip/monitor.ts";
 import vip from "../../../plugins/aws-vip/monitor.ts";
-import { createBench, EIP, ENI, VIP, VPC } from "../../conformance/bench.ts";
+import { createBench, EIP, ENI, VIP, VPC } from "../../integration/conformance/bench.ts";
 
 const { signal } = new AbortController();
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ocfFamily } from "../../../plugins/ocf/family.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 Deno.test("ocf: an agent that was missing is looked for again", () =>
-  inFolder(async (root) => {
+  inDirectory(async (root) => {
     const family = ocfFamily({ exec: () => Promise.reject(new Error("it was started")) }, root);
     await assert.rejects(family("ocf:own:Late", "resource"), /no OCF agent/);
     await Deno.mkdir(join(root, "resource.d", "own"), { recursive: true });

@@ -13,7 +13,7 @@ import vipMonitor from "../../../plugins/aws-vip/monitor.ts";
 import eip from "../../../plugins/aws-eip/resource.ts";
 import secondary from "../../../plugins/aws-secondary-ip/resource.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";
-import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
+import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../integration/conformance/bench.ts";
 
 const signal = new AbortController().signal;
 const SECOND = "10.0.0.50";

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { Fault } from "../../../core/base/fault.ts";
 import ip from "../../../plugins/ping/monitor.ts";
 import type { PingNeed } from "../../../plugins/ping/probe.ts";
-import { createBench } from "../../conformance/bench.ts";
-import { monitorSuite } from "../../conformance/monitor_suite.ts";
+import { createBench } from "../../integration/conformance/bench.ts";
+import { monitorSuite } from "../../integration/conformance/monitor_suite.ts";
 
 const ADDRESSES = ["10.0.0.1", "10.0.0.2"];
 

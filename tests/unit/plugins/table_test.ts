@@ -10,7 +10,7 @@ import { checkShape } from "../../../core/plugin/shape.ts";
 import awsAz from "../../../plugins/aws-az.ts";
 import port443 from "../../../examples/plugins/port443.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { createBench, ZONE } from "../../conformance/bench.ts";
+import { createBench, ZONE } from "../../integration/conformance/bench.ts";
 
 const PLUGINS = fileURLToPath(new URL("../../../plugins/", import.meta.url));
 const KINDS: PluginKind[] = ["resource", "monitor", "quorum", "fence"];

@@ -5,10 +5,10 @@ import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import awsVipMonitor from "../../../plugins/aws-vip/monitor.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
-import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
-import { FakeEc2 } from "../../conformance/fake_ec2.ts";
+import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../integration/conformance/bench.ts";
+import { FakeEc2 } from "../../integration/conformance/fake_ec2.ts";
 import { Remembered } from "../../../core/agent/state/remembered.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const OPTIONS: AwsVipOptions = { ip: VIP, vpc: VPC, eni: ENI };
 const ROLE = "arn:aws:iam::222233334444:role/baton-routes";
@@ -167,7 +167,7 @@ Deno.test("a repair points a route back, and creates a deleted one only with cre
 });
 
 Deno.test("a table that loses its route is a warning after a restart and a takeover, until it is deleted or left out", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     await using bench = await createBench();
     const account = otherAccount(bench);
     const options = { ...OPTIONS, assumeRole: [ROLE] };

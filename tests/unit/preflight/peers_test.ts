@@ -13,7 +13,7 @@ import {
 } from "../../../core/features/preflight/peers.ts";
 import { readinessOf, sorted, worstOf } from "../../../core/features/preflight/report.ts";
 import { errorFinding, okFinding, unknownFinding, warningFinding } from "../../../core/plugin/finding.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
 import { readyNow } from "../../../core/features/preflight/report.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

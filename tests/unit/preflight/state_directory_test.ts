@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { machineFindings } from "../../../core/features/preflight/machine.ts";
-import { inFolder } from "../agent/helpers.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const findingsFor = async (dir: string, running: boolean) => {
   const files = { stateDir: join(dir, "state"), keyFile: join(dir, "baton.key"), path: join(dir, "cluster.yaml") };
@@ -10,7 +10,7 @@ const findingsFor = async (dir: string, running: boolean) => {
 const names = (dir: string) => [...Deno.readDirSync(dir)].map(({ name }) => name);
 
 Deno.test("preflight: a state directory that does not exist yet is created as a test, and removed again", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const found = await findingsFor(dir, false);
     assert.ok(found.length > 0 && found.every(({ code, message }) => code === null || /free/.test(message)));
     assert.deepEqual(names(dir), []);
@@ -20,7 +20,7 @@ Deno.test("preflight: a state directory that does not exist yet is created as a 
   }));
 
 Deno.test("preflight: a running agent does not recreate a state directory that was deleted", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const [found] = await findingsFor(dir, true);
     assert.deepEqual([found?.status, found?.code], ["error", 308]);
     assert.match(found!.message, /is not writable/);

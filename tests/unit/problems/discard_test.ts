@@ -4,7 +4,7 @@ import type { Condition } from "../../../core/cluster/reasons/why.ts";
 import { discardsOf } from "../../../core/problems/outage.ts";
 import type { OfflineServer, UnreadyServer } from "../../../core/problems/problem.ts";
 import { describeOutage } from "../../../core/messages/problems/outage.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -3,7 +3,7 @@ import type { DrillMethod } from "../../../core/cluster/reasons/drill.ts";
 import { type DrillRefusal, drillRefusalText, planDrill } from "../../../core/features/drill/refusals.ts";
 import type { ObservedState } from "../../../core/problems/observed_state.ts";
 import { healthy, viewAfter } from "./healthy.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

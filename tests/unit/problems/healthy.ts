@@ -2,11 +2,11 @@
 import type { ObservedState } from "../../../core/problems/observed_state.ts";
 import { describeView } from "../../../core/messages/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
+import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";
 
 const FILE = { generation: 3, digest: "a", running: "a" };
 
-/** Returns what server1 sees after these commands of `tests/scenarios`. */
+/** Returns what server1 sees after these commands of `tests/sim/scenarios`. */
 export function viewAfter(...commands: string[]): ObservedState["view"] {
   let world: World | undefined;
   const stage = new ScenarioRunner((last) => world = last);

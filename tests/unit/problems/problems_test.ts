@@ -4,7 +4,7 @@ import { PROBLEM_KINDS, type ProblemKind, type Severity } from "../../../core/pr
 import type { ObservedState } from "../../../core/problems/observed_state.ts";
 import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import { healthy, viewAfter } from "./healthy.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { nameOf } from "../../../core/features/whatif/model/scenario.ts";
 import { MAX_FULLY_SIMULATED, simulatedServers, standardFaults } from "../../../core/features/whatif/model/standard.ts";
 import { specOf } from "./bench.ts";
-import { wordingOf } from "../../wording.ts";
+import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

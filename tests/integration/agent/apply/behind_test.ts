@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const request = (text: string, mayMove = false) => ({ text, without: [], mayMove, by: "test" });

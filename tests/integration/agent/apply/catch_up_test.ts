@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { warning } from "../../../../core/cluster/reasons.ts";
-import { eventually, sleep } from "../../../unit/agent/helpers.ts";
+import { eventually } from "../../../unit/agent/helpers.ts";
+import { sleep } from "../../../kit/wait.ts";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 
 Deno.test("a server that learns of a newer configuration fetches it, and journals that", () =>

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Busy, PrepareLock } from "../../../../core/features/apply/prepare_lock.ts";
 import { fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

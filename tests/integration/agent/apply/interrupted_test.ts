@@ -5,7 +5,7 @@ import { NO_REVISION } from "../../../../core/cluster/reconfiguration/revision.t
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const request = (interval: number, more = {}) => ({

@@ -6,10 +6,12 @@ import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
-import { eventually, inFolder, sleep } from "../../../unit/agent/helpers.ts";
+import { eventually } from "../../../unit/agent/helpers.ts";
+import { inDirectory } from "../../../kit/directory.ts";
+import { sleep } from "../../../kit/wait.ts";
 import { read } from "../../../unit/config/fakes.ts";
 import { fileWith } from "./servers.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const BEFORE = fileWith(1);
@@ -24,7 +26,7 @@ async function rejecting(
   ) => Promise<void>,
   { silent, refusal }: { silent?: string; refusal?: string } = {},
 ): Promise<void> {
-  await inFolder(async (directory) => {
+  await inDirectory(async (directory) => {
     const path = join(directory, "cluster.yaml");
     await Deno.writeTextFile(path, BEFORE, { mode: 0o644 });
     const store = new ConfigStore(path, directory);

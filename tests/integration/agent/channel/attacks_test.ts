@@ -5,7 +5,7 @@ import { handler } from "../../../../core/agent/channel/rpc.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { at, echo, echoing, overRelay, pair, type Relay, sendRaw, soon } from "./helpers.ts";
 import { rejectionOf } from "../../messages.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

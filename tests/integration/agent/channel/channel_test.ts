@@ -7,7 +7,7 @@ import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts, heartbeatOf } from "../../../unit/agent/helpers.ts";
 import { at, echo, echoing, KEY, open, overRelay, pair, Relay, soon } from "./helpers.ts";
 import { rejectionOf } from "../../messages.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 const OTHER_KEY = new TextEncoder().encode("z".repeat(64));

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import type { PluginContext } from "../../../../core/plugin/contract.ts";
-import { createBench } from "../../../conformance/bench.ts";
+import { createBench } from "../../conformance/bench.ts";
 import sqlServer from "../../../../plugins/sql-server/monitor.ts";
 import { type Behavior, SECRET, TdsMock, USER } from "./tds_mock.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Change } from "../../../../core/config/change.ts";
 import { fakeCoordinator } from "./fake_coordinator.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { Trial } from "../../../../core/features/apply/trial.ts";
-import { inFolder } from "../helpers.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 
 const [OLD, NEW] = ["cluster: old\n", "cluster: new\n"];
 const APPLIED = { generation: 1, digest: await digestOf(NEW), order: ["a"], mayMove: false, by: "test" };
@@ -20,7 +20,7 @@ async function storeIn(directory, stateDir = directory) {
 }
 
 Deno.test("config store: a prepared version changes nothing, survives a restart, and is on trial once committed", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     await (await storeIn(directory)).prepare(APPLIED, NEXT);
     const store = await storeIn(directory);
     await store.finishCommit();
@@ -33,7 +33,7 @@ Deno.test("config store: a prepared version changes nothing, survives a restart,
   }));
 
 Deno.test("config store: a commit that was decided before a power loss is finished at the next start", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const store = await storeIn(directory);
     await store.prepare(APPLIED, NEXT);
     await Deno.rename(join(directory, "applied.json.next"), join(directory, "applied.json"));
@@ -42,7 +42,7 @@ Deno.test("config store: a commit that was decided before a power loss is finish
   }));
 
 Deno.test("config store: a version that can't be written to the state directory does not replace cluster.yaml", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     // Nothing can be written there, as on a full disk.
     const store = await storeIn(directory, join(directory, "missing"));
     await assert.rejects(store.prepare(APPLIED, NEXT), /state directory/);

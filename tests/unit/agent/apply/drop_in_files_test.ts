@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { installDropIns, setDropInsAside, stageDropIns } from "../../../../core/features/apply/drop_in_files.ts";
-import { inFolder } from "../helpers.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 
 Deno.test("distributed drop-ins: they are installed only by the commit, and other files stay", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const path = join(directory, "cluster.yaml");
     await Deno.mkdir(join(directory, "plugins"));
     await Deno.writeTextFile(join(directory, "plugins", "other.ts"), "other");
@@ -19,14 +19,14 @@ Deno.test("distributed drop-ins: they are installed only by the commit, and othe
   }));
 
 Deno.test("distributed drop-ins: no path may leave the plugins directory", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     for (const name of ["../baton.key", "/etc/x", "a/../../x", "a\\..\\x", "C:x"]) {
       await assert.rejects(stageDropIns(join(directory, "cluster.yaml"), { [name]: "x" }), /outside .*plugins/);
     }
   }));
 
 Deno.test("distributed drop-ins: a replaced file is set aside byte for byte, whatever its encoding", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const utf16 = Uint8Array.of(0xff, 0xfe, 0x23, 0x00, 0x42, 0x30);
     await Deno.mkdir(join(directory, "plugins"));
     await Deno.writeFile(join(directory, "plugins", "well.ps1"), utf16);
@@ -35,7 +35,7 @@ Deno.test("distributed drop-ins: a replaced file is set aside byte for byte, wha
   }));
 
 Deno.test("discarding a prepared configuration leaves the next one intact", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     const store = new ConfigStore(join(directory, "cluster.yaml"), directory);
     await Deno.writeTextFile(store.path, "old");
     const dropIns = Object.fromEntries(Array.from({ length: 20 }, (_, index) => [`p${index}.ts`, "x"]));

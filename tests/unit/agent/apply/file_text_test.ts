@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
-import { inFolder } from "../helpers.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 import { withSlowSyncs } from "../slow_syncs.ts";
 import { writePrivate } from "../../../../core/base/private_files.ts";
 
 Deno.test("apply: a finished write is on disk, complete, and readable only by its owner", () =>
-  inFolder((directory) =>
+  inDirectory((directory) =>
     withSlowSyncs(async (ended) => {
       const path = join(directory, "text");
       await writePrivate(path, "a longer text");
@@ -19,7 +19,7 @@ Deno.test("apply: a finished write is on disk, complete, and readable only by it
   ));
 
 Deno.test("apply: a committed configuration survives a power loss, with its directory entry and its metadata", () =>
-  inFolder((directory) =>
+  inDirectory((directory) =>
     withSlowSyncs(async (ended) => {
       const path = join(directory, "cluster.yaml");
       await Deno.writeTextFile(path, "cluster: old\n");

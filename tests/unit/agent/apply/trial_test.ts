@@ -2,12 +2,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Trial } from "../../../../core/features/apply/trial.ts";
-import { inFolder, sleep } from "../helpers.ts";
+import { inDirectory } from "../../../kit/directory.ts";
+import { sleep } from "../../../kit/wait.ts";
 
 const DIGEST = "d".repeat(64);
 
 Deno.test("trial: a configuration fails after three agents have died with it, and the reason is persisted", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     await Trial.create(directory, DIGEST);
     const open = async () => (await Trial.open(directory, DIGEST))!;
     for (let start = 0; start < 3; start++) assert.equal(await (await open()).begin(), null);
@@ -18,7 +19,7 @@ Deno.test("trial: a configuration fails after three agents have died with it, an
   }));
 
 Deno.test("trial: a graceful exit of the agent passes it, a forced exit does not", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     await Trial.create(directory, DIGEST);
     await (await Trial.open(directory, DIGEST))!.passIfAgentSurvives(Promise.resolve({ status: 1 }));
     await (await Trial.open(directory, DIGEST))!.passIfAgentSurvives(Promise.resolve({ status: 0 }));
@@ -26,7 +27,7 @@ Deno.test("trial: a graceful exit of the agent passes it, a forced exit does not
   }));
 
 Deno.test("trial: there is none without a record, for another configuration, or with a torn record", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     assert.equal(await Trial.open(directory, DIGEST), null);
     await Trial.create(directory, DIGEST);
     assert.equal(await Trial.open(directory, "another"), null);
@@ -35,7 +36,7 @@ Deno.test("trial: there is none without a record, for another configuration, or 
   }));
 
 Deno.test("trial: its record is removed once it has passed, so the next start is not counted", () =>
-  inFolder(async (directory) => {
+  inDirectory(async (directory) => {
     await Trial.create(directory, DIGEST);
     const { remove } = Deno;
     Deno.remove = (path) => sleep(20).then(() => remove(path));

@@ -5,7 +5,7 @@ import type { MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
 import { volumeIdentityOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { FakeMirrorServer } from "./fake_server.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

@@ -18,7 +18,7 @@ import type { MirrorContext } from "../../../../plugins/mirror-disk/system.ts";
 import { handlerIn } from "../../../../plugins/mirror-disk/windows/batch.ts";
 import { WINDOWS } from "../../../../plugins/mirror-disk/windows/mod.ts";
 import { FakeMirrorServer } from "./fake_server.ts";
-import { wordingOf } from "../../../wording.ts";
+import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 

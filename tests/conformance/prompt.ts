@@ -1,1 +1,0 @@
-export { endsPromptly, PROMPT_MS } from "../../core/plugin/conformance/prompt.ts";

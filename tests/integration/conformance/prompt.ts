@@ -1,0 +1,1 @@
+export { endsPromptly, PROMPT_MS } from "../../../core/plugin/conformance/prompt.ts";

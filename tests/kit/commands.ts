@@ -1,0 +1,44 @@
+/**
+ * Runs the external programs of the labs, each with a deadline and a check of its exit status.
+ *
+ * @module
+ */
+
+/** The default timeout, which only a hanging command reaches. */
+const TIMEOUT_MS = 20_000;
+
+/** Runs a command and returns its output. Throws with its standard error if it fails. */
+export async function run(command: readonly string[], input?: string, timeoutMs = TIMEOUT_MS): Promise<string> {
+  const [program, ...args] = command;
+  const child = new Deno.Command(program!, {
+    args,
+    stdin: input === undefined ? "null" : "piped",
+    stdout: "piped",
+    stderr: "piped",
+    signal: AbortSignal.timeout(timeoutMs),
+  }).spawn();
+  if (input !== undefined) {
+    const writer = child.stdin.getWriter();
+    await writer.write(new TextEncoder().encode(input));
+    await writer.close();
+  }
+  const { code, stdout, stderr } = await child.output();
+  if (code !== 0) {
+    throw new Error(`"${command.join(" ")}" ended with ${code}: ${new TextDecoder().decode(stderr).trim()}`);
+  }
+  return new TextDecoder().decode(stdout);
+}
+
+/** Sends a signal to a process. A process that has already exited is no error. */
+export function signalTo(pid: number, signal: Deno.Signal): void {
+  try {
+    Deno.kill(pid, signal);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
+}
+
+/** Milliseconds on a clock that all processes of this machine share. */
+export function nowMs(): number {
+  return performance.timeOrigin + performance.now();
+}
