@@ -1,5 +1,6 @@
 /**
- * `deno task suite tests/sim/explore`: runs the real engines through every history of a small cluster whose cost is within the budget.
+ * `deno task suite tests/sim/explore`: runs the real engines through every history of a small cluster whose cost is
+ * within the budget.
  */
 import { folded } from "../../../core/base/style.ts";
 import { availableParallelism } from "node:os";
@@ -22,8 +23,8 @@ const ONLY_WHEN_SETTLED = 99;
 
 const USAGE = folded(
   `deno task suite tests/sim/explore [--cluster NAME,...] [--budget N] [--at-rest]
-                  [--only THEME,...] [--for SECONDS] [--jobs J] [--capacity N]
-                  [--complete N] [--save FILE]
+                                  [--only THEME,...] [--for SECONDS] [--jobs J]
+                                  [--capacity N] [--complete N] [--save FILE]
 deno task suite tests/sim/explore --play FILE | --known TEXT
 
 Runs the real engines of a small cluster through every history within a budget

@@ -4,8 +4,8 @@ import { type Caught, hunt } from "./mutate.ts";
 import { HARMLESS, MUTANTS } from "./mutants.ts";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 
-const USAGE = `deno task suite tests/sim/mutations [--jobs J] [--only TEXT] [--within N] [--seeds N] [--shrink]
-                    [--remember]
+const USAGE = `deno task suite tests/sim/mutations [--jobs J] [--only TEXT] [--within N]
+                                    [--seeds N] [--shrink] [--remember]
 
 Breaks the engine line by line. The simulator must notice each fault within a
 number of seeds, and prints the seed that showed it.
@@ -15,8 +15,8 @@ number of seeds, and prints the seed that showed it.
   --within N   leave out faults that may need more than N seeds
   --seeds N    try N seeds for each fault, whatever its own number is
   --shrink     print the shortest history that shows the fault
-  --remember   write the seeds to tests/sim/mutations/noticed_by.json: later runs begin
-               with the seed that has shown a fault in this one
+  --remember   write the seeds to tests/sim/mutations/noticed_by.json: later
+               runs begin with the seed that has shown a fault in this one
 
 Exit status: 0 all were noticed, 1 not all, 2 usage error.`;
 

@@ -80,10 +80,8 @@ export async function runMutated(fault: Fault | null, run: string[]): Promise<st
 
 /** Returns the plan of a saved history, without its trace. */
 async function planOf(history: string): Promise<string> {
-  return parseSavedHistory(await Deno.readTextFile(join(ROOT, "tests/sim/scenarios/histories", history))).planLines
-    .join(
-      "\n",
-    );
+  const text = await Deno.readTextFile(join(ROOT, "tests/sim/scenarios/histories", history));
+  return parseSavedHistory(text).planLines.join("\n");
 }
 
 /**

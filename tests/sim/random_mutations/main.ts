@@ -1,6 +1,6 @@
 /**
- * `deno task suite tests/sim/random_mutations`: mutation testing of the packages around the engine. It selects random one-line mutants, and runs
- * the tests that execute the line. Needs Linux and root.
+ * `deno task suite tests/sim/random_mutations`: mutation testing of the packages around the engine. It selects random
+ * one-line mutants, and runs the tests that execute the line. Needs Linux and root.
  */
 import { fileURLToPath } from "node:url";
 import { type Mutant, PACKAGES, selectMutants } from "./select.ts";
@@ -13,8 +13,10 @@ import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
-const USAGE = `deno task suite tests/sim/random_mutations [--count N] [--jobs J] [--seed S] [--only TEXT]
-                  [--least SHARE] [--for SECONDS] [--save FILE] [--remember]
+const USAGE = `deno task suite tests/sim/random_mutations [--count N] [--jobs J] [--seed S]
+                                           [--only TEXT] [--least SHARE]
+                                           [--for SECONDS] [--save FILE]
+                                           [--remember]
 
 Breaks random lines around the engine, and prints which faults no test notices,
 with a figure for each package. Needs Linux and root.
@@ -27,8 +29,8 @@ with a figure for each package. Needs Linux and root.
   --for SECONDS  begin no other fault after this time
   --save FILE    keep each result here, and go on from the results that are
                  already there
-  --remember     write tests/sim/random_mutations/noticed_by.json anew: later runs first
-                 ask the test that has noticed a fault in this one
+  --remember     write tests/sim/random_mutations/noticed_by.json anew: later
+                 runs first ask the test that has noticed a fault in this one
 
 Exit status: 0 enough were noticed, 1 too few, 2 usage error, 3 the time was
 too short.`;

@@ -15,7 +15,8 @@ export interface Mutant extends Fault {
 }
 
 /**
- * The packages that are mutated. The engine has its own mutants, which the simulator checks (`deno task suite tests/sim/mutations`).
+ * The packages that are mutated. The engine has its own mutants, which the simulator checks
+ * (`tests/sim/mutations`).
  */
 export const PACKAGES = ["core/agent", "core/aws", "core/config", "core/features", "core/http", "plugins"] as const;
 
