@@ -12,7 +12,7 @@ import { tables } from "./summary.ts";
 /** The most cells that one cluster runs, so that a long list of events is shared between the jobs. */
 const CELLS_PER_CLUSTER = 13;
 
-const USAGE = `deno task suite tests/lab/services [--only NAMES] [--columns NAMES] [--events NAMES] ...
+const USAGE = `deno task suite tests/lab/services [OPTION...]
 
 Takes Debian's services through faults and routine work under real systemd, and
 measures what their clients see. Needs Linux, root and cgroup v2; installs

@@ -8,7 +8,7 @@ import { DEBIAN, type Release, RELEASES } from "../../kit/guests/image.ts";
 import { CLOSING_HELP, LAB_OPTIONS, OPTIONS_HELP, refuse, runLab } from "../../kit/guests/test_lab.ts";
 import { ensureTools } from "../../kit/tools.ts";
 
-const USAGE = `deno task suite tests/lab/systemd [--only TEXT] [--except TEXT] [--jobs N] [--debian N]
+const USAGE = `deno task suite tests/lab/systemd [OPTION...]
 deno task suite tests/lab/systemd --guests N [--debian N]
 
 Tests with real systemd, in containers: Baton's unit, services, logins,
