@@ -12,7 +12,7 @@ deno task suite tests/lab/campaign --replay SEEDS|PLAN
 deno task suite tests/lab/campaign --shrink SEED|PLAN
 
 Plays random faults and operator commands on clusters of two or three containers
-with the shapes of deno task suite tests/lab/shapes, and judges them by the same oracle and
+with the shapes of tests/lab/shapes, and judges them by the same oracle and
 controls.
 
   --drawn            seeds draw the units around a service, and a short plan

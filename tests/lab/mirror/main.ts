@@ -13,11 +13,11 @@ import { draw, FAULTS, play, type Result, type Turn } from "./trial.ts";
 /** The timeout of one fault, far longer than even a failing one takes. */
 const TURN_MS = 10 * 60_000;
 
-const USAGE = `deno task suite tests/lab/mirror [--faults N] [--seed S] [--vote VOTE] [--save FILE]
-deno task suite tests/lab/mirror --table | --only NAME,NAME [--vote VOTE]
+const USAGE = `deno task suite tests/lab/mirror [--faults N] [--seed S] [--vote VOTE] ...
+deno task suite tests/lab/mirror --table | --only NAME,NAME [--vote VOTE] ...
 
 Breaks two servers with PostgreSQL on a mirror disk, under a client that
-remembers every confirmed row. Needs what deno task suite tests/lab/kernel needs.
+remembers every confirmed row. Needs what tests/lab/kernel needs.
 
   --faults N    how many faults are drawn; default 10
   --seed S      another seed draws other faults; default 1

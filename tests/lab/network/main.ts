@@ -1,6 +1,6 @@
 /**
- * `deno task suite tests/lab/network`: real agents in network namespaces, with real addresses, pings and link failures; see
- * `tests/lab/network/README.md`. Linux, root.
+ * `deno task suite tests/lab/network`: real agents in network namespaces, with real addresses, pings and link failures.
+ * See `README.md`.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -28,9 +28,8 @@ const LANE_MS = 600_000;
 /** The additional timeout for each random fault. */
 const RANDOM_FAULT_TIMEOUT_MS = 30_000;
 
-const USAGE = `deno task suite tests/lab/network [--only FAULT] [--runs N] [--seed N] [--json FILE]
-              [--executable PATH] [--keep]
-deno task suite tests/lab/network --faults N [--from N] [--networks N] [--seed N] ...
+const USAGE = `deno task suite tests/lab/network [--only FAULT] [--runs N] [--seed N] ...
+deno task suite tests/lab/network --faults N [--from N] [--seed N] ...
 
 Runs real agents in network namespaces, with real addresses, pings and cuts
 (tests/lab/network/README.md). Needs Linux and root.

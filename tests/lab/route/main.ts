@@ -1,4 +1,4 @@
-/** `deno task suite tests/lab/route`: measures a switchover in which both the address's change and the service's start take 2 s. */
+/** `deno task suite tests/lab/route`: times a switchover in which address and service each take 2 s. */
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
@@ -19,11 +19,11 @@ import { outages } from "../services/measures.ts";
 import { executableOf, needRoot } from "../services/options.ts";
 import { HTTP } from "../services/protocols.ts";
 
-const USAGE = `deno task suite tests/lab/route [--type TYPE] [--executable FILE] [--before FILE]
+const USAGE = `deno task suite tests/lab/route [--type TYPE] [--executable FILE] ...
 
 Moves nginx with an AWS address between two containers, and prints how long its
 client waits. A change of the address takes effect after 2 s, and nginx takes
-2 s to start. Needs what deno task suite tests/lab/services needs.
+2 s to start. Needs what tests/lab/services needs.
 
   --type TYPE        aws-vip (default) or aws-eip
   --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build

@@ -1,4 +1,4 @@
-/** `deno task suite tests/lab/scorecard`: measures a table of the scorecard in one run, and renews the pages that show it. */
+/** `deno task suite tests/lab/scorecard`: measures a table of the scorecard, and renews the pages that show it. */
 import { cpus } from "node:os";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { run } from "../../kit/commands.ts";
@@ -9,11 +9,11 @@ import { playCluster, prepare, type Run } from "../services/run.ts";
 import { PAGES, type Recorded, recordOf, rendered, sectionOf } from "./pages.ts";
 import { type TableName, TABLES, turnsOf, withRounds } from "./tables.ts";
 
-const USAGE = `deno task suite tests/lab/scorecard [--table NAME] [--rounds N] [--executable FILE] ...
+const USAGE = `deno task suite tests/lab/scorecard [--table NAME] [--rounds N] ...
 deno task suite tests/lab/scorecard --render
 
 Measures docs/scorecard.md, one cluster at a time. Run nothing else on the
-machine meanwhile. Needs what deno task suite tests/lab/services needs.
+machine meanwhile. Needs what tests/lab/services needs.
 
   --table NAME       services, conditions (a hang, a lock, a connection limit)
                      or mirror (in user-mode Linux); default: all

@@ -9,12 +9,12 @@ import { type Episode, OPTIONS, OPTIONS_HELP, Runner } from "./run.ts";
 import { WINDOWS_SHAPES } from "./windows/catalogue.ts";
 import { WINDOWS_EVENTS, windowsCellOf } from "./windows/matrix.ts";
 
-const USAGE = `deno task suite tests/lab/shapes [--only SHAPES] [--events EVENTS] [--seed N] ...
+const USAGE = `deno task suite tests/lab/shapes [--only SHAPES] [--events EVENTS] ...
 
 Takes services, as they are really packaged, through faults in containers with
 systemd. Without options it runs the standard matrix, and the sabotages that
 show that each rule of the oracle can fail. Compares each cell with its
-controls. Needs what deno task suite tests/lab/services needs.
+controls. Needs what tests/lab/services needs.
 
   --system NAME      linux (default), or windows: servers under Wine, with their
                      own shapes and no sabotages

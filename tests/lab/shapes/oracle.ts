@@ -25,7 +25,10 @@ const UNNOTICED_MS = 15_000;
 const IDLE_MS = 400;
 /** The problems that tell an operator not to expect service or monitoring. */
 const EXCUSES = ["group-stopped", "monitor-suspended"];
-/** Signs of a crash. The lab itself sends SIGKILL, and a power action may fail for lack of SysRq (`../sysrq.ts`). */
+/**
+ * Signs of a crash. The lab itself sends SIGKILL, and a power action may fail for lack of SysRq
+ * (`../services/sysrq.ts`).
+ */
 const CRASHED =
   /internal error(?!.* of this server failed)|Uncaught|panicked at|baton\.service: Main process exited, code=(?!exited|.*9\/KILL)/i;
 /** The clients may need this long to see what an agent reports. */
