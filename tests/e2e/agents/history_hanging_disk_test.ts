@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HISTORY_FILE } from "../../../core/features/history/store.ts";
 import { line, withFile } from "../../integration/agent/history_file.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 
 Deno.test({
   name: "history: while its disk hangs, the agent keeps working, and can exit; afterwards everything is written",
@@ -25,11 +25,11 @@ Deno.test({
       await hang();
       await withFile(dir, { slowMs: 20 }, async ({ file, problems }) => {
         for (let number = 1; number <= 10; number++) file.add(line(number));
-        await eventually("it is told", () => problems.length === 1);
+        await until("it is told", () => problems.length === 1);
         assert.deepEqual(problems, ["slow"]);
         await assert.rejects(file.select({ limit: 1 }, AbortSignal.timeout(20)), { name: "TimeoutError" });
         await unblockDisk();
-        await eventually("it is over", () => problems.at(-1) === null);
+        await until("it is over", () => problems.at(-1) === null);
         assert.equal((await file.select({ limit: 100 }, new AbortController().signal)).length, 10);
       });
       await Deno.remove(path);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { ensureActiveOn } from "../../kit/waiting.ts";
 
 interface Found {
@@ -59,7 +59,7 @@ for (const kind of ["vip", "eip"] as const) {
 
       // A graceful failover with all monitors running uses every action of the policy, and no other.
       assert.equal(await server1.stop(), 0);
-      await eventually(
+      await until(
         "server2 is online",
         async () => (await server2.status())?.view.groups[0]?.status === "online",
       );

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { batonCommand } from "../../kit/baton.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { executableOf, FIRST, LATEST } from "./releases.ts";
 
 const WITNESS = `export default {
@@ -63,7 +64,7 @@ groups: { ${group("first")}, ${group("second")} }
       const quiet = { cwd, env, stdin: "null", stdout: "null", stderr: "null" } as const;
       const agent = new Deno.Command(executable, { args: ["run", "--server", "server1"], ...quiet }).spawn();
       try {
-        await eventually(
+        await until(
           "the agent answers",
           () =>
             fetch(`http://127.0.0.1:${status}/api/v1/status`).then(

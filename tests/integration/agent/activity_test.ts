@@ -4,7 +4,7 @@ import { readDeliveries } from "../../../core/agent/monitors/client_traffic.ts";
 import { sampleService } from "../../../core/agent/monitors/service_sample.ts";
 import { MARK_VARIABLE, marked, RESOURCE_VARIABLE } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 
 Deno.test("activity: a sample has the I/O of a resource, also of children that have ended", async () => {
   const mark = crypto.randomUUID();
@@ -43,9 +43,9 @@ Deno.test("activity: processes that saturate the machine are starved, and stoppe
   const spin = () => new Deno.Command("nice", { args: ["-n", "19", "sh", "-c", "while :; do :; done"], env }).spawn();
   const children = Array.from({ length: 2 * navigator.hardwareConcurrency + 2 }, spin);
   try {
-    await eventually("starved processes", isStarved);
+    await until("starved processes", isStarved);
     for (const child of children) child.kill("SIGSTOP");
-    await eventually("stopped processes", async () => !await isStarved());
+    await until("stopped processes", async () => !await isStarved());
   } finally {
     for (const child of children) child.kill("SIGKILL");
     await Promise.all(children.map(({ status }) => status));
@@ -65,7 +65,7 @@ Deno.test("activity: data for clients is counted, but not that for other servers
     [...(await readDeliveries({ port, pids: [], peers: [], agentUid: null, ...more })).values()].map((one) =>
       one.deliveredBytes
     );
-  await eventually("the acknowledgement", async () => (await read()).join() === "4321");
+  await until("the acknowledgement", async () => (await read()).join() === "4321");
   assert.deepEqual(await read({ peers: ["localhost"] }), []);
   assert.deepEqual(await read({ peers: ["127.0.0.2"] }), [4_321]);
   assert.deepEqual(await read({ agentUid: Deno.uid() }), []);
@@ -81,7 +81,7 @@ Deno.test("activity: the clients on a port that is not checked are found through
   await output.cancel();
   using _ = await Deno.connect({ hostname: "127.0.0.1", port });
   const filter = { port: undefined, pids: [service.pid], peers: [], agentUid: null };
-  await eventually(
+  await until(
     "the delivery",
     async () => [...(await readDeliveries(filter)).values()].map((one) => one.deliveredBytes).join() === "777",
   );

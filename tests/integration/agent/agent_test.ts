@@ -12,8 +12,9 @@ import { freePort } from "../../../sandbox/demo/ports.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { until } from "../../kit/wait.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -98,17 +99,17 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     const one = await startAgent(dir, "server1", yaml);
     const two = await startAgent(dir, "server2", yaml);
 
-    await eventually("server1 is online", () => one.group().status === "online");
+    await until("server1 is online", () => one.group().status === "online");
     assert.equal(two.group().status, "offline");
-    await eventually("server2 sees it", () => two.group().carrier === "server1");
+    await until("server2 sees it", () => two.group().carrier === "server1");
     assert.deepEqual([one.os.armed, two.os.armed], [1, 0]);
-    await eventually("nat is reached", () => one.agent.view().tieBreakers[0]?.reached === true);
+    await until("nat is reached", () => one.agent.view().tieBreakers[0]?.reached === true);
     const view = one.agent.view();
     assert.equal(view.view.votes.quorum, true);
     assert.ok(view.paths[0]!.silentMs! < 6_000);
     const files = two.agent.view().file!.others.map(({ server, digest }) => [server, digest]);
     assert.deepEqual(files, [["server1", view.configDigest]]);
-    await eventually("the monitor has checked", () => one.agent.view().checks.port?.verdict.status === "normal");
+    await until("the monitor has checked", () => one.agent.view().checks.port?.verdict.status === "normal");
 
     assert.match(
       clause(two.agent.request({ op: "move", group: "failover1", to: "server9", by: "test" })!),
@@ -122,7 +123,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.equal(one.os.armed, 0);
     assert.equal(one.agent.request({ op: "leave", by: "test" })?.kind, "agent-stopping");
 
-    await eventually("server2 is online", () => two.group().status === "online");
+    await until("server2 is online", () => two.group().status === "online");
     // A graceful handover: the standby did not have to wait for the detection time.
     const trace = two.agent.view().reasons.map(({ code }) => code);
     assert.equal(trace.findLast((code) => code === "peer-left" || code === "peer-silent"), "peer-left");
@@ -163,13 +164,13 @@ Deno.test("one dead tie-breaker of two is a warning, and is shown, while the oth
     );
     const one = await startAgent(dir, "server1", yaml);
     try {
-      await eventually(
+      await until(
         "both were asked",
         () => String(one.agent.view().tieBreakers.map(({ reached }) => reached)) === "true,false",
       );
       const { tieBreakers, view, reasons } = one.agent.view();
       assert.deepEqual(tieBreakers.map(({ name, reached }) => [name, reached]), [["nat", true], ["endpoint", false]]);
-      await eventually("the engine knows", () => one.agent.view().view.tieBreaker?.reached === true);
+      await until("the engine knows", () => one.agent.view().view.tieBreaker?.reached === true);
       assert.equal(view.tieBreaker?.weak, true);
       const lost = reasons.filter(({ code, level }) => code === "tie-breaker-lost" && level === "warning");
       assert.equal(lost.filter(({ text }) => text.startsWith("The tie-breaker endpoint is unreachable:")).length, 1);
@@ -183,19 +184,19 @@ Deno.test("a restarted server keeps its state, and a group that an operator stop
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const first = await startAgent(dir, "server1", yaml);
-    await eventually("online", () => first.group().status === "online");
+    await until("online", () => first.group().status === "online");
     const { epoch } = first.group();
     assert.equal(first.agent.request({ op: "stop", group: "failover1", by: "zoe" }), undefined);
-    await eventually("down", () => first.group().status === "offline");
+    await until("down", () => first.group().status === "offline");
     first.agent.request({ op: "leave", by: "test" });
     assert.equal((await first.agent.ended).status, 0);
 
     const second = await startAgent(dir, "server1", yaml);
-    await eventually("it says why", () => second.group().waiting?.text === "zoe stopped the group");
+    await until("it says why", () => second.group().waiting?.text === "zoe stopped the group");
     assert.equal(second.group().epoch, epoch);
     assert.partialDeepStrictEqual(second.agent.view().reasons[0], { kind: "started", remembers: true });
     second.agent.request({ op: "start", group: "failover1", by: "zoe" });
-    await eventually("online", () => second.group().status === "online");
+    await until("online", () => second.group().status === "online");
     assert.ok(second.group().epoch > epoch);
     second.agent.request({ op: "leave", by: "test" });
     assert.equal((await second.agent.ended).status, 0);
@@ -220,7 +221,7 @@ Deno.test("an agent on a machine cloned from another's image discards the saved 
     const journalOn = async (instance: string) => {
       const { agent, group } = await startAgent(dir, "server1", yaml, instance);
       const reasons = [...agent.view().reasons];
-      await eventually("its state is written", () => group().status === "online");
+      await until("its state is written", () => group().status === "online");
       agent.request({ op: "leave", by: "test" });
       await agent.ended;
       return reasons;
@@ -250,7 +251,7 @@ Deno.test("a second agent with the same state directory is refused and does not 
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const { agent, group } = await startAgent(dir, "server1", yaml);
-    await eventually("online", () => group().status === "online");
+    await until("online", () => group().status === "online");
     await assert.rejects(startAgent(dir, "server1", yaml), /another agent is running/);
     assert.equal(group().status, "online");
     agent.request({ op: "leave", by: "test" });
@@ -269,7 +270,7 @@ Deno.test("a final action that stops the agent has its own exit status, whether 
     assert.equal(first.os.armed, 0);
 
     const { agent, os, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
-    await eventually("online", () => group().status === "online");
+    await until("online", () => group().status === "online");
     await Deno.writeTextFile(join(dir, "no-stop"), "");
     agent.request({ op: "stop", group: "failover1", by: "test" });
     const left = await agent.ended;
@@ -283,10 +284,10 @@ Deno.test("a configuration that a running agent can't load makes it exit gracefu
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const { agent, os, group } = await startAgent(dir, "server1", yaml);
-    await eventually("online", () => group().status === "online");
+    await until("online", () => group().status === "online");
     // No group is running, so none has to be moved first.
     agent.request({ op: "stop", group: "failover1", by: "test" });
-    await eventually("offline", () => group().status === "offline");
+    await until("offline", () => group().status === "offline");
     const text = yaml.replace("emergencyStop: stop-service", "emergencyStop: shutdown");
     const { reach } = await agent.api.apply({ text, without: [], mayMove: true, by: "test" });
     assert.equal(reach, "agent");
@@ -303,7 +304,7 @@ Deno.test("once a power action is an hour old, the running agent may take anothe
     await Deno.writeTextFile(join(state, "power.json"), JSON.stringify([{ time, action: "reboot" }]), { mode: 0o600 });
     const { agent } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1), "maxPowerActions: 1"));
     const allowed = () => agent.view().reasons.filter(({ kind }) => kind === "power-allowed");
-    await eventually("it is reported", () => allowed().length === 1);
+    await until("it is reported", () => allowed().length === 1);
     agent.request({ op: "leave", by: "test" });
     assert.equal((await agent.ended).status, 0);
   }));
@@ -311,7 +312,7 @@ Deno.test("once a power action is an hour old, the running agent may take anothe
 Deno.test("an abandoned agent ends at once and leaves the switch of a running group armed", () =>
   withAgents(async (dir) => {
     const { agent, os, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
-    await eventually("online", () => group().status === "online");
+    await until("online", () => group().status === "online");
     agent.abandon("SIGTERM came again");
     assert.deepEqual(await agent.ended, { status: 1, reason: "SIGTERM came again" });
     assert.equal(os.armed, 1);
@@ -321,7 +322,7 @@ Deno.test("an abandoned agent ends at once and leaves the switch of a running gr
 Deno.test("an agent that can't persist its state exits with status 1 and reports why", (t) =>
   withAgents(async (dir) => {
     const { agent, os, home, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
-    await eventually("online", () => group().status === "online");
+    await until("online", () => group().status === "online");
     // In one step, because the agent may still be adding a file.
     await Deno.rename(join(home, "state"), join(home, "gone"));
     agent.request({ op: "stop", group: "failover1", by: "test" });
@@ -343,14 +344,14 @@ Deno.test("the watchdog is fed while a group is up, left to reset when the agent
     );
     const fake = await FakeWatchdog.make(home, {});
     const first = await startAgent(dir, "server1", yaml);
-    await eventually("it is fed", async () => (await fake.written()).length >= 4);
+    await until("it is fed", async () => (await fake.written()).length >= 4);
     first.agent.request({ op: "leave", by: "test" });
     assert.equal((await first.agent.ended).status, 0);
     assert.match(await fake.written(), /^\n+V$/);
 
     await Deno.writeTextFile(join(home, "dev", "watchdog"), "");
     const second = await startAgent(dir, "server1", yaml);
-    await eventually("it is fed", async () => (await fake.written()).length >= 4);
+    await until("it is fed", async () => (await fake.written()).length >= 4);
     second.agent.abandon("test");
     assert.equal((await second.agent.ended).status, 1);
     assert.match(await fake.written(), /^\n+$/);

@@ -4,7 +4,7 @@ import { type Reason, warning } from "../../../core/cluster/reasons.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { MARK_VARIABLE } from "../../../core/os/marked_processes.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 
 const never = new AbortController().signal;
 
@@ -74,7 +74,7 @@ Deno.test({
     assert.equal(seen[MARK_VARIABLE], mark);
     const child = new Deno.Command("sleep", { args: ["60"], env: { [MARK_VARIABLE]: mark } }).spawn();
     try {
-      await eventually("it is reported", async () => {
+      await until("it is reported", async () => {
         await leftovers.scan(never);
         return noted.length > 0;
       });

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "../../../core/os/os.ts";
-import { eventually, FakeOs, group, quiet, resource } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { FakeOs, group, quiet, resource } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 const TIMING = { pauseMs: 90, stopMs: 1_000 };
@@ -67,7 +67,7 @@ timerTest("self-fencing postpones the switch by one tolerated stall at a time, a
   await sleep(600);
   assert.equal(os.hurried, 0);
   const release = guard.holdOff();
-  await eventually("it is told again and again", () => os.alive.length >= 3);
+  await until("it is told again and again", () => os.alive.length >= 3);
   release();
   assert.equal(os.hurried, 1, "should it fire now, the stop time runs already");
   const reported = os.alive.length;
@@ -95,8 +95,8 @@ timerTest("a killed switch is re-armed while the lease lasts, and no longer", as
   const { lease, guard, contexts } = guarded(os);
   await guard.arm(signal);
   os.ends[0]!();
-  await eventually("a new one", () => os.ends.length === 2);
-  await eventually("it is reported", () => os.alive.length === 2);
+  await until("a new one", () => os.ends.length === 2);
+  await until("it is reported", () => os.alive.length === 2);
   lease.leftMs = -50;
   os.ends[1]!();
   await sleep(20);
@@ -167,11 +167,11 @@ timerTest(
     await guard.arm(signal);
     os.atLimit = true;
     os.ends[0]!();
-    await eventually("two more attempts", () => os.attempts === 3);
+    await until("two more attempts", () => os.attempts === 3);
     assert.deepEqual(reported, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
     os.atLimit = false;
-    await eventually("a new one", () => os.ends.length === 2);
-    await eventually("it is reported", () => os.alive.length === 2);
+    await until("a new one", () => os.ends.length === 2);
+    await until("it is reported", () => os.alive.length === 2);
     await guard.disarm();
     contexts.close();
   },
@@ -183,7 +183,7 @@ timerTest("a group that is down needs no new switch", async () => {
   await guard.arm(signal);
   os.atLimit = true;
   os.ends[0]!();
-  await eventually("an attempt", () => os.attempts === 2);
+  await until("an attempt", () => os.attempts === 2);
   await guard.disarm();
   os.atLimit = false;
   await sleep(300);

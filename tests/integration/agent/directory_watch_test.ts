@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DirectoryWatch } from "../../../core/agent/state/directory_watch.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 
 /** Watches a directory that contains a lock file while `work` runs. */
 function watching(
@@ -34,10 +34,10 @@ Deno.test("directory watch: a deleted directory is reported once, and so is its 
     await new Promise((resolve) => setTimeout(resolve, 50));
     assert.deepEqual([watch.problem, noted], [null, []]);
     await Deno.rename(dir, `${dir}.away`);
-    await eventually("it is noticed", () => watch.problem !== null);
+    await until("it is noticed", () => watch.problem !== null);
     assert.match(watch.problem!, /were deleted or moved/);
     await Deno.rename(`${dir}.away`, dir);
-    await eventually("that it is back too", () => watch.problem === null && noted.length === 2);
+    await until("that it is back too", () => watch.problem === null && noted.length === 2);
     assert.deepEqual(noted.map(({ kind, level }) => [kind, level]), [
       ["state-folder-lost", "error"],
       ["state-folder-back", "info"],
@@ -51,8 +51,8 @@ Deno.test("directory watch: a replaced directory is detected", () =>
     await Deno.rename(dir, `${dir}.away`);
     await Deno.mkdir(dir);
     await Deno.writeTextFile(join(dir, "lock"), "");
-    await eventually("it is noticed", () => watch.problem !== null);
-    await eventually("what it is", () => /replaced/.test(watch.problem ?? ""));
+    await until("it is noticed", () => watch.problem !== null);
+    await until("what it is", () => /replaced/.test(watch.problem ?? ""));
   }));
 
 Deno.test("directory watch: a directory that is not writable is reported", () =>
@@ -61,14 +61,14 @@ Deno.test("directory watch: a directory that is not writable is reported", () =>
     // and out atomically, because the watch keeps creating and removing its probe.
     const obstacle = join(base, "obstacle");
     await Deno.mkdir(join(obstacle, "x"), { recursive: true });
-    await eventually(
+    await until(
       "the obstacle is in its place",
       () => Deno.rename(obstacle, join(dir, "probe")).then(() => true, () => false),
     );
-    await eventually("it is noticed", () => watch.problem !== null);
+    await until("it is noticed", () => watch.problem !== null);
     assert.match(watch.problem!, /not writable/);
     await Deno.rename(join(dir, "probe"), obstacle);
-    await eventually("it has recovered", () => watch.problem === null);
+    await until("it has recovered", () => watch.problem === null);
   }));
 
 Deno.test("directory watch: a probe file left by a killed agent is harmless", () =>
@@ -77,7 +77,7 @@ Deno.test("directory watch: a probe file left by a killed agent is harmless", ()
     const stop = new AbortController();
     const noted: Reason[] = [];
     const ended = new DirectoryWatch(dir, 5).watch((reasons) => noted.push(...reasons), stop.signal);
-    await eventually("it is removed", () => [...Deno.readDirSync(dir)].length === 1);
+    await until("it is removed", () => [...Deno.readDirSync(dir)].length === 1);
     await new Promise((resolve) => setTimeout(resolve, 50));
     stop.abort();
     await ended;

@@ -7,8 +7,8 @@ import { Engine } from "../../../core/cluster/engine.ts";
 import type { Command, Event, Output } from "../../../core/cluster/events.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { eventually, heartbeatOf } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { heartbeatOf } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 import { catchUp } from "../../../core/base/stalls.ts";
 
@@ -226,7 +226,7 @@ timerTest("the driver wakes the engine at the time that the engine requested", a
   const { own } = ports();
   const driver = new Driver(engine as unknown as Engine, own);
   driver.handle(tick);
-  await eventually("ticks", () => times.length >= 6);
+  await until("ticks", () => times.length >= 6);
   await driver.stop();
   const count = times.length;
   for (const [index, ms] of times.entries()) {
@@ -290,7 +290,7 @@ timerTest(
     const { engine, driver, done } = real();
     driver.handle(tick);
     driver.handle({ type: "swept", group: "g" });
-    await eventually("online", () => engine.view().groups[0]!.status === "online");
+    await until("online", () => engine.view().groups[0]!.status === "online");
     // Longer than the lease lasts.
     await sleep(1_500);
     assert.equal(engine.view().groups[0]!.status, "online");
@@ -315,19 +315,19 @@ timerTest(
     });
     driver.handle(tick);
     driver.handle({ type: "swept", group: "g" });
-    await eventually("online", () => engine.view().groups[0]!.status === "online");
+    await until("online", () => engine.view().groups[0]!.status === "online");
     hangs = true;
     driver.handle({ type: "operator", request: { op: "start", group: "g", by: "x" } });
     const before = heartbeats;
-    await eventually("the disk is reported as slow", () => codes.includes("disk-slow"));
-    await eventually("heartbeats", () => heartbeats > before + 3);
+    await until("the disk is reported as slow", () => codes.includes("disk-slow"));
+    await until("heartbeats", () => heartbeats > before + 3);
     assert.equal(engine.view().disk.slow?.kind, "disk-waits");
     assert.deepEqual(done, ["activate"]);
     suspendedMs = 10_000;
     driver.handle(tick);
     suspendedMs = 0;
     assert.deepEqual(done, ["activate", "emergency-stop"]);
-    await eventually("down", () => codes.includes("emergency-stopped"));
+    await until("down", () => codes.includes("emergency-stopped"));
     hangs = false;
     const stopped = driver.stop();
     release();
@@ -341,7 +341,7 @@ timerTest("the ports can schedule a step even if the engine requests none", asyn
   const { own } = ports({ dueMs: () => startedMs + 50 * events.length });
   const driver = new Driver(engine, own);
   driver.handle(tick);
-  await eventually("some steps", () => events.length >= 4);
+  await until("some steps", () => events.length >= 4);
   const passedMs = performance.now() - startedMs;
   assert.ok(passedMs >= 150 && passedMs <= 160, `${passedMs} ms`);
   await driver.stop();
@@ -351,7 +351,7 @@ Deno.test("a wall clock that is set ahead or back neither causes self-fencing no
   const { engine, driver, done } = real({ clock: new SystemClock() });
   driver.handle(tick);
   driver.handle({ type: "swept", group: "g" });
-  await eventually("online", () => engine.view().groups[0]!.status === "online");
+  await until("online", () => engine.view().groups[0]!.status === "online");
   const wall = Date.now;
   try {
     for (const hours of [1, -1, 24 * 365]) {
@@ -381,7 +381,7 @@ timerTest(
     const { engine, driver, done } = real({ clock });
     driver.handle(tick);
     driver.handle({ type: "swept", group: "g" });
-    await eventually("online", () => engine.view().groups[0]!.status === "online");
+    await until("online", () => engine.view().groups[0]!.status === "online");
     setBackMs = 60_000;
     driver.handle(tick);
     assert.deepEqual(done, ["activate", "emergency-stop"]);
@@ -405,7 +405,7 @@ timerTest("an error in the history is reported, and blocks no event and no comma
   try {
     driver.handle(tick);
     assert.deepEqual([events, calls], [[tick], ["accept activate", "activate"]]);
-    await eventually("it is reported", () => reported.length > 0);
+    await until("it is reported", () => reported.length > 0);
     driver.handle(tick);
     await settle();
     assert.equal(reported.length, 1);

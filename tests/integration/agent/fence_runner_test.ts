@@ -5,8 +5,8 @@ import type { FenceConfig } from "../../../core/config/config.ts";
 import type { FenceContext, FencePlugin } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { contextsOn, FakeOs } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -102,7 +102,7 @@ timerTest("fences: with --no-power no request stops a server; the fence is still
     await fences.fenceServer("server2", 1);
     assert.equal(answers[0]?.stopped, false);
     assert.match(answers[0].message, /server2 .*--no-power/);
-    await eventually("it was checked", () => reasons.some(({ code }) => code === "fence-ready"));
+    await until("it was checked", () => reasons.some(({ code }) => code === "fence-ready"));
   }, true);
 });
 
@@ -174,7 +174,7 @@ timerTest("fences: excess attempts are refused instead of queued", async () => {
   };
   await withFences(fence({ stop }), async ({ fences, answers }) => {
     const all = Array.from({ length: 19 }, (_, request) => fences.fenceServer("server2", request));
-    await eventually("the surplus is refused", () => answers.length >= 14);
+    await until("the surplus is refused", () => answers.length >= 14);
     assert.ok(answers.every(({ stopped }) => !stopped));
     // The refused attempts have neither freed a slot nor let an attempt run concurrently with the first.
     all.push(fences.fenceServer("server2", 19));
@@ -213,7 +213,7 @@ timerTest("fences: closing the runner aborts an attempt, and answers it", () =>
     fence({ stop: ({ signal }) => new Promise((_, reject) => signal.onabort = () => reject(signal.reason)) }),
     async ({ fences, answers }) => {
       const attempt = fences.fenceServer("server2", 1);
-      await eventually("it runs", () => fences.state!.targets[0]!.stopping);
+      await until("it runs", () => fences.state!.targets[0]!.stopping);
       const startedMs = performance.now();
       await fences.close();
       await attempt;
@@ -244,10 +244,10 @@ timerTest(
       ]);
       fences.start();
       const readiness = () => fences.state!.targets.map(({ ready, code }) => [ready, code]);
-      await eventually("both were checked", () => readiness().every(([ready]) => ready !== null));
+      await until("both were checked", () => readiness().every(([ready]) => ready !== null));
       assert.deepEqual(readiness(), [["normal", null], ["unknown", 106]]);
       allowed = false;
-      await eventually("it is noticed", () => readiness()[0]![0] === "error");
+      await until("it is noticed", () => readiness()[0]![0] === "error");
       const unready = { kind: "fence-unready", fence: "fake" } as const;
       assert.equal(fences.state!.targets[0]!.message, "not allowed; allow it");
       await sleep(80);
@@ -257,7 +257,7 @@ timerTest(
         failure({ ...unready, peer: "server2", status: "error", found: { code: 5, message: "not allowed; allow it" } }),
       ]);
       allowed = true;
-      await eventually("that too", () => readiness()[0]![0] === "normal");
+      await until("that too", () => readiness()[0]![0] === "normal");
     });
     assert.deepEqual([stops, prepared], [0, ["server1"]]);
   },
@@ -271,7 +271,7 @@ timerTest(
       const config = fence({ ready, prepare: () => Promise.reject(new Error("no way")) }, { timeoutMs: 30 });
       await withFences(config, async ({ fences }) => {
         fences.start();
-        await eventually("checked", () => fences.state!.targets.every((target) => target.ready === "unknown"));
+        await until("checked", () => fences.state!.targets.every((target) => target.ready === "unknown"));
       });
     }
   },

@@ -5,8 +5,9 @@ import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions
 import type { Watchdog } from "../../../core/agent/power/watchdog.ts";
 import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import { down, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { eventually, FakeOs } from "../../unit/agent/helpers.ts";
+import { FakeOs } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 
 const GUARDED = { type: "guarded", group: "g" };
 
@@ -67,7 +68,7 @@ Deno.test("a stop that interrupts the arming of a switch proceeds under that swi
       os.calls.length = 0;
       is(() => new Promise(() => {}));
       const thaw = orders.guard(true);
-      await eventually("the switch is armed", () => os.armed === 1);
+      await until("the switch is armed", () => os.armed === 1);
       await Promise.all([thaw, order(down("app"))]);
       assert.deepEqual(os.calls, ["arm", "down app stop", "disarm"]);
       assert.equal(answers.some(({ type }) => type === "guarded"), false);

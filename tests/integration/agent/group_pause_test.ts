@@ -7,8 +7,9 @@ import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import floatingIp from "../../../plugins/floating-ip/resource.ts";
 import service from "../../../plugins/service/resource.ts";
 import { selfFencing, up } from "../../unit/agent/group_orders_bench.ts";
-import { contextsOn, eventually, group, resource } from "../../unit/agent/helpers.ts";
+import { contextsOn, group, resource } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { programsEnded } from "../os/until.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -51,7 +52,7 @@ function whilePaused(work, marked = []) {
       answers.length = 0;
       const pause = order({ ...selfFencing(45_000), pause: true });
       assert.deepEqual(state(), ["paused", 0], "before anything is awaited");
-      await eventually("it is paused", () => answers.length >= 2);
+      await until("it is paused", () => answers.length >= 2);
       assert.deepEqual(answers.splice(0, 2), ["self-fenced", "paused"]);
       await work({ order, state, answers, world, pause, file });
     } finally {
@@ -101,6 +102,6 @@ Deno.test("pause: a resource that blocks a takeover ends the pause", () =>
 
 Deno.test("pause: a process that a recovery script has left outside the service ends the pause", () =>
   whilePaused(async ({ answers }) => {
-    await eventually("it has ended", () => answers.includes("emergency-stopped"));
+    await until("it has ended", () => answers.includes("emergency-stopped"));
     assert.match(answers[0], /^pause-failed: .*recovery script.*: pg_ctl \(process 7\)$/);
   }, ["pg_ctl (process 7)"]));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, recording, selfFencing, unabortable, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { eventually, FakeOs, resource } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { FakeOs, resource } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 timerTest("a command that was superseded while it waited for the disk is not executed", async () => {
@@ -37,7 +37,7 @@ timerTest(
         "down disk emergency-stop",
       ]);
       assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
-      await eventually("disarmed", () => os.armed === 0);
+      await until("disarmed", () => os.armed === 0);
     });
   },
 );
@@ -169,7 +169,7 @@ timerTest(
       assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
       await first;
       assert.equal(answers.filter(({ type }) => type === "emergency-stopped").length, 1);
-      await eventually("disarmed", () => os.armed === 0);
+      await until("disarmed", () => os.armed === 0);
     }, os);
   },
 );

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { line, withFile } from "./history_file.ts";
 import { masked, rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
@@ -27,7 +27,7 @@ Deno.test("history file: records are persisted when the agent stops, and can be 
   inDirectory(async (dir) => {
     await withFile(dir, {}, async ({ file, problems }) => {
       for (let number = 1; number <= 1_200; number++) file.add(line(number));
-      await eventually("it is written", async () => (await file.select({ limit: 2_000 }, signal)).length === 1_200);
+      await until("it is written", async () => (await file.select({ limit: 2_000 }, signal)).length === 1_200);
       for (let number = 1_201; number <= 1_210; number++) file.add(line(number));
       assert.deepEqual(problems, []);
     });
@@ -40,7 +40,7 @@ Deno.test("history file: the thread finds a group's changes in its own records a
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
       file.add({ ...line(1), event: { type: "reason", reason: online } });
       const request = { group: "web", reference: "server1", query: { limit: 10 } };
-      await eventually(
+      await until(
         "it is there",
         async () => (await file.changes({ ...request, others: [] }, signal)).length === 1,
       );
@@ -75,7 +75,7 @@ Deno.test("history file: a damaged file is set aside, and nothing new is lost", 
     await Deno.writeTextFile(join(dir, HISTORY_FILE), "garbage ".repeat(1_000));
     await withFile(dir, {}, async ({ file, aside }) => {
       file.add(line(1));
-      await eventually("it is reported", () => aside.length === 1);
+      await until("it is reported", () => aside.length === 1);
       assert.match(await Deno.readTextFile(aside[0]!), /^garbage/);
     });
     assert.deepEqual(numbers(dir), [1]);
@@ -91,12 +91,12 @@ Deno.test("history file: a file of another version is left alone, and records ar
     await Deno.writeFile(path, theirs);
     await withFile(dir, {}, async ({ file, problems, aside }) => {
       file.add(line(1));
-      await eventually("it is reported", () => problems.length === 1);
+      await until("it is reported", () => problems.length === 1);
       assert.deepEqual([problems, aside], [["other-version"], []]);
       await wording(t, masked(await rejectionOf(file.select({ limit: 1 }, signal))));
       assert.deepEqual(await Deno.readFile(path), theirs);
       await Deno.writeFile(path, ours);
-      await eventually("it is over", () => problems.length === 2);
+      await until("it is over", () => problems.length === 2);
       assert.equal(problems[1], null);
     });
     assert.deepEqual(numbers(dir), [1]);
@@ -108,16 +108,16 @@ Deno.test("history file: records are queued while it can't be written, and dropp
     await Deno.mkdir(join(dir, HISTORY_FILE));
     await withFile(dir, {}, async ({ file, problems }) => {
       for (let number = 1; number <= 6_000; number++) file.add(line(number));
-      await eventually("it is reported", () => problems.length === 1);
+      await until("it is reported", () => problems.length === 1);
       assert.deepEqual(problems, ["failed"]);
       assert.equal(file.problem?.kind, "failed");
       await Deno.remove(join(dir, HISTORY_FILE));
-      await eventually("it is over", () => problems.length === 2);
+      await until("it is over", () => problems.length === 2);
       assert.equal(problems[1], null);
       const records = await file.select({ limit: 10_000 }, signal);
       assert.deepEqual(records.flatMap(({ event }) => event.type === "lost" ? [event.count] : []), [1_000]);
       // Closing allows only half a second for queued records.
-      await eventually("none waits", async () => (await file.select({ limit: 1 }, signal)).length === 1);
+      await until("none waits", async () => (await file.select({ limit: 1 }, signal)).length === 1);
     });
     assert.equal(numbers(dir).length, 5_001);
   }));
@@ -134,11 +134,11 @@ Deno.test("history file: without a thread, records are queued, and the agent sti
     try {
       await withFile(dir, {}, async ({ file, problems }) => {
         file.add(line(1));
-        await eventually("it is reported", () => problems.length === 1);
+        await until("it is reported", () => problems.length === 1);
         assert.match(file.problem!.message, /Resource temporarily unavailable/);
         await assert.rejects(file.select({ limit: 10 }, signal), /Resource temporarily unavailable/);
         globalThis.Worker = Worker;
-        await eventually("it is over", () => problems.length === 2);
+        await until("it is over", () => problems.length === 2);
         assert.deepEqual(problems, ["no-thread", null]);
       });
     } finally {
@@ -158,11 +158,11 @@ Deno.test("history file: a thread that fails is replaced, and no record is lost"
     try {
       await withFile(dir, {}, async ({ file, problems }) => {
         file.add(line(1));
-        await eventually("it is reported", () => problems.length === 1);
+        await until("it is reported", () => problems.length === 1);
         await assert.rejects(file.select({ limit: 10 }, AbortSignal.timeout(20_000)), /its code is broken/);
         file.add(line(2));
         globalThis.Worker = Worker;
-        await eventually("it is over", () => problems.length === 2);
+        await until("it is over", () => problems.length === 2);
         assert.deepEqual(problems, ["no-thread", null]);
       });
     } finally {
@@ -176,7 +176,7 @@ Deno.test("history file: a full disk is reported, and the agent keeps running", 
     const limits = { maxBytes: 1e9, maxAgeMs: 1e12, fullBytes: 60_000 };
     await withFile(dir, { limits }, async ({ file, problems }) => {
       for (let number = 1; number <= 5_000; number++) file.add(line(number));
-      await eventually("it is reported", () => problems.length > 0);
+      await until("it is reported", () => problems.length > 0);
       assert.equal(problems[0], "full");
     });
   }));
@@ -212,7 +212,7 @@ Deno.test("history file: kill -9 during writing leaves an intact file without ga
     assert.deepEqual(kept, kept.map((_, index) => index + 1));
     await withFile(dir, {}, async ({ file, aside }) => {
       file.add({ ...line(1), incarnation: "two" });
-      await eventually("it goes on", async () => (await file.select({ limit: 1 }, signal))[0]?.incarnation === "two");
+      await until("it goes on", async () => (await file.select({ limit: 1 }, signal))[0]?.incarnation === "two");
       assert.deepEqual(aside, []);
     });
   }));

@@ -4,7 +4,8 @@ import { Inbox } from "../../../core/agent/inbox.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import type { Event } from "../../../core/cluster/events.ts";
-import { eventually, freePorts, heartbeatOf } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
+import { freePorts, heartbeatOf } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 const keys = new KeyRing([new TextEncoder().encode("k".repeat(64))]);
@@ -85,7 +86,7 @@ Deno.test("inbox: the interval and the leases limit a wait, however long a step 
   for (const limits of [{ intervalMs: 10 }, { leaseLeftMs: 40 }]) {
     const { box, taken } = afterStep(20, HOUR_MS, limits);
     box.put(ANSWER);
-    await eventually("the event", () => taken.length > 0);
+    await until("the event", () => taken.length > 0);
   }
 });
 
@@ -142,9 +143,9 @@ Deno.test("interconnect: an overloaded server does not parse the heartbeats that
     const acks = { server2: { incarnation: own.incarnation, sentMs: own.sentMs, taken: true } };
     // A new socket may reorder its first packets.
     sender.send(heartbeatOf("server1", 1, { acks }));
-    await eventually("the first", () => parsed.length > 0);
+    await until("the first", () => parsed.length > 0);
     for (let sequence = 2; sequence <= 40; sequence++) sender.send(heartbeatOf("server1", sequence, { acks }));
-    await eventually("the last", () => parsed.includes(40));
+    await until("the last", () => parsed.includes(40));
     assert.ok(parsed.length <= 10, parsed.join());
   } finally {
     await sender.close();
@@ -179,7 +180,7 @@ Deno.test("inbox: of the heartbeats that pile up at the socket a slow server tak
   try {
     const heartbeats = 40;
     for (let sequence = 1; sequence <= heartbeats; sequence++) sender.send(heartbeatOf("server1", sequence));
-    await eventually("the last", () => taken.at(-1) === heartbeats);
+    await until("the last", () => taken.at(-1) === heartbeats);
     assert.ok(
       taken.length <= heartbeats / 2,
       `${taken.length} steps for ${heartbeats} heartbeats that were there at once`,

@@ -7,9 +7,8 @@ import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { stops } from "../os/plan.ts";
 
 const IDENTITY = { boot: "boot", digest: "digest" };
@@ -32,7 +31,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
         await sleep(firesMs + 1_000 - uptimeMs());
         assert.deepEqual([existsSync(stopped), hasFired], [false, false]);
         inherited.alive(500);
-        await eventually("the stop command", () => existsSync(stopped) && hasFired);
+        await until("the stop command", () => existsSync(stopped) && hasFired);
         await fired;
       } finally {
         await inherited.disarm();

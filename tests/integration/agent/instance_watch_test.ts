@@ -4,8 +4,8 @@ import { InstanceWatch } from "../../../core/agent/power/instance_watch.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { LastHeard } from "../../../core/cluster/queries.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
+import { until } from "../../kit/wait.ts";
 import { createSandboxBench } from "../conformance/sandbox_bench.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 
 Deno.test("instances: an unknown ID hides no other, a failure drops stale states, and only terminated is passed on", async () => {
   const topology = vipTopology();
@@ -29,14 +29,14 @@ Deno.test("instances: an unknown ID hides no other, a failure drops stale states
   try {
     for (const state of ["running", "stopping", "stopped", "shutting-down"] as const) {
       instance.state = state;
-      await eventually(state, () => watch.view.servers[0]?.state === state);
+      await until(state, () => watch.view.servers[0]?.state === state);
     }
     assert.deepEqual([watch.own, watch.view.servers.map(({ server }) => server), events], [own, ["server1"], []]);
     instance.state = "terminated";
-    await eventually("it is passed on", () => events.length > 0);
+    await until("it is passed on", () => events.length > 0);
     assert.deepEqual(events[0], { type: "terminated", server: "server1", incarnation: "a", instance: other });
     bench.sandbox.faults.add({ kind: "error", code: "UnauthorizedOperation", status: 403 });
-    await eventually("it fails", () => watch.view.failure !== null);
+    await until("it fails", () => watch.view.failure !== null);
     assert.deepEqual(watch.view.servers, []);
     assert.match(watch.view.failure!.message, /DescribeInstanceStatus/);
   } finally {

@@ -13,8 +13,8 @@ import {
 import { pack } from "../../../core/agent/interconnect/packet.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
-import { eventually, freePorts, heartbeatOf, manyGroups } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { freePorts, heartbeatOf, manyGroups } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
@@ -88,7 +88,7 @@ Deno.test("every heartbeat goes over every path, both ways, and each path shows 
     assert.deepEqual(one.wire.paths().map(({ heardMs }) => heardMs), [null, null]);
     one.wire.send(heartbeatOf("server1", 1));
     two.wire.send(heartbeatOf("server2", 9));
-    await eventually("both copies", () => one.received.length === 2 && two.received.length === 2);
+    await until("both copies", () => one.received.length === 2 && two.received.length === 2);
     const heartbeatWithKeys = (from: string, sequence: number) =>
       heartbeatOf(from, sequence, { keys: new KeyRing([KEY]).ids });
     assert.deepEqual(one.received, [heartbeatWithKeys("server2", 9), heartbeatWithKeys("server2", 9)]);
@@ -107,7 +107,7 @@ Deno.test("with one path cut heartbeats still arrive, and the status shows which
   try {
     for (let sequence = 1; sequence <= 3; sequence++) {
       one.wire.send(heartbeatOf("server1", sequence));
-      await eventually("a heartbeat", () => two.received.length === sequence);
+      await until("a heartbeat", () => two.received.length === sequence);
     }
     assert.notEqual(two.wire.paths()[0]!.heardMs, null);
     assert.equal(two.wire.paths()[1]!.heardMs, null);
@@ -155,9 +155,9 @@ Deno.test("a flood of garbage is reported once for each kind and disrupts nothin
         packetFrom("server1", "server2", pack(otherKey, "c", "server2", heartbeatOf("server1", index)), otherKey),
     );
     await sendRaw(ports[2]!, [...garbage, ...foreign]);
-    await eventually("both kinds of trouble", () => two.troubles.length >= 2);
+    await until("both kinds of trouble", () => two.troubles.length >= 2);
     one.wire.send(heartbeatOf("server1", 1));
-    await eventually("the heartbeat", () => two.received.length === 2);
+    await until("the heartbeat", () => two.received.length === 2);
     assert.deepEqual(two.troubles, [refused({ kind: "other-version" }), refused({ kind: "no-key" })]);
   }));
 
@@ -173,11 +173,11 @@ Deno.test("replayed heartbeats are dropped silently", () =>
       two.wire.send(heartbeatOf("server2", 5));
       const acks = { server2: { incarnation: "server2-1", sentMs: 5, taken: true } };
       for (let sequence = 1; sequence <= 20; sequence++) spy.wire.send(heartbeatOf("server1", sequence, { acks }));
-      await eventually("the heartbeats", () => recorded.length === 20 && two.received.length >= 20);
+      await until("the heartbeats", () => recorded.length === 20 && two.received.length >= 20);
       const before = two.received.length;
       for (let times = 0; times < 100; times++) await sendRaw(ports[2]!, recorded);
       spy.wire.send(heartbeatOf("server1", 21, { acks }));
-      await eventually("the next heartbeat", () => two.received.at(-1)?.sequence === 21);
+      await until("the next heartbeat", () => two.received.at(-1)?.sequence === 21);
       assert.equal(two.received.length, before + 1);
       assert.deepEqual([two.troubles, one.troubles], [[], []]);
     } finally {
@@ -191,7 +191,7 @@ Deno.test("a server that is not in cluster.yaml is ignored, whatever key it has"
     await sendRaw(ports[2]!, [
       packetFrom("server7", "server2", pack(KEY, "c", "server2", heartbeatOf("server7"))),
     ]);
-    await eventually("trouble", () => two.troubles.length === 1);
+    await until("trouble", () => two.troubles.length === 1);
     assert.deepEqual(two.troubles, [refused({ kind: "no-peer", peer: "server7" })]);
     assert.deepEqual(two.received, []);
   }));
@@ -202,11 +202,11 @@ Deno.test("a heartbeat that acknowledges an unsent one is left to the engine to 
     two.wire.send(heartbeatOf("server2", 5));
     const ack = (sentMs: number, incarnation = "server2-1") => ({ server2: { incarnation, sentMs, taken: true } });
     one.wire.send(heartbeatOf("server1", 1, { acks: ack(5.001) }));
-    await eventually("the heartbeat", () => two.received.length > 0);
+    await until("the heartbeat", () => two.received.length > 0);
     assert.equal(heardMs(), null);
     // Nothing is known here about an earlier incarnation.
     one.wire.send(heartbeatOf("server1", 2, { acks: ack(1e9, "server2-0") }));
-    await eventually("the next heartbeat", () => two.received.at(-1)?.sequence === 2);
+    await until("the next heartbeat", () => two.received.at(-1)?.sequence === 2);
     assert.notEqual(heardMs(), null);
   }));
 
@@ -225,14 +225,14 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
   try {
     one.wire.send(heartbeatOf("server1", 1, { sentMs: 100 }));
     two.wire.send(heartbeatOf("server2", 1, { sentMs: 7, acks: ack("server1", 100) }));
-    await eventually("the acknowledgement", () => one.received.length === 1 && packets === 1);
+    await until("the acknowledgement", () => one.received.length === 1 && packets === 1);
     one.wire.send(heartbeatOf("server1", 2, { sentMs: 1_000, acks: ack("server2", 7) }));
-    await eventually("its copies", () => packets === 1 + MAX_TRANSMISSIONS);
+    await until("its copies", () => packets === 1 + MAX_TRANSMISSIONS);
     assert.deepEqual(two.received.map(({ sequence }) => sequence), [1, 2], "a copy is no news");
 
     overloaded = true;
     one.wire.send(heartbeatOf("server1", 3, { sentMs: 1_200, acks: ack("server2", 7) }));
-    await eventually("the third heartbeat", () => packets > 1 + MAX_TRANSMISSIONS);
+    await until("the third heartbeat", () => packets > 1 + MAX_TRANSMISSIONS);
     await sleep(2 * settings.intervalMs);
     assert.equal(packets, 2 + MAX_TRANSMISSIONS);
   } finally {
@@ -259,7 +259,7 @@ Deno.test("an isolated server sends nothing, receives nothing and answers no RPC
     isolated = false;
     one.wire.send(heartbeatOf("server1", 2));
     two.wire.send(heartbeatOf("server2", 2));
-    await eventually("both are heard", () => one.received.length === 1 && two.received.length === 1);
+    await until("both are heard", () => one.received.length === 1 && two.received.length === 1);
     const answered = await two.wire.ask("server1", question, "hello", AbortSignal.timeout(60_000));
     assert.equal(answered, "hello");
   } finally {
@@ -289,7 +289,7 @@ Deno.test("an oversized heartbeat is not sent, and is reported once however its 
       one.wire.send(heartbeatOf("server1", 1, { incarnation: "x".repeat(300_000 + more) }));
     }
     one.wire.send(heartbeatOf("server1", 2));
-    await eventually("the small one", () => two.received.length === 2);
+    await until("the small one", () => two.received.length === 2);
     assert.deepEqual(one.troubles, [{ kind: "heartbeat-too-large", maxBytes: 60_000, times: 1 }]);
   }));
 
@@ -317,7 +317,7 @@ Deno.test("each path uses the local socket of the same index, and a peer's extra
   const one = await open("server1", [a, b], "server2", theirs);
   try {
     one.wire.send(heartbeatOf("server1"));
-    await eventually("a heartbeat over each path", () => from.size === theirs.length);
+    await until("a heartbeat over each path", () => from.size === theirs.length);
     assert.deepEqual(theirs.map(({ port }) => from.get(port)), [a.port, b.port, b.port]);
   } finally {
     await one.wire.close();
@@ -331,7 +331,7 @@ Deno.test("a path uses a socket of its own address family", async () => {
   const two = await open("server2", [at(b)], "server1", [at(a)]);
   try {
     one.wire.send(heartbeatOf("server1"));
-    await eventually("the heartbeat", () => two.received.length === 1);
+    await until("the heartbeat", () => two.received.length === 1);
     assert.deepEqual(one.troubles, []);
   } finally {
     await one.wire.close();
@@ -357,9 +357,9 @@ Deno.test("a large state is omitted for a server that has it, and sent again aft
     );
   const exchange = async () => {
     send();
-    await eventually("server2 hears it", () => two.received.at(-1)?.sequence === sequence);
+    await until("server2 hears it", () => two.received.at(-1)?.sequence === sequence);
     two.wire.send(heartbeatOf("server2", sequence, { sentMs: sequence, acks: ackOf(two) }));
-    await eventually("server1 hears the answer", () => one.received.at(-1)?.sequence === sequence);
+    await until("server1 hears the answer", () => one.received.at(-1)?.sequence === sequence);
   };
   try {
     for (let round = 0; round < 5; round++) await exchange();
@@ -368,7 +368,7 @@ Deno.test("a large state is omitted for a server that has it, and sent again aft
     two = await open("server2", [b], "server1", [a]);
     // Two of these have only the digest. Then the last acknowledgement is too old.
     for (let round = 0; round < 3; round++) send();
-    await eventually("the new server2 hears the last one", () => two.received.at(-1)?.sequence === sequence);
+    await until("the new server2 hears the last one", () => two.received.at(-1)?.sequence === sequence);
     assert.deepEqual([two.received.map((received) => received.sequence), two.received[0]!.groups, two.troubles], [
       [8],
       groups,

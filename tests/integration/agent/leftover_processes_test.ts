@@ -8,9 +8,9 @@ import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import script from "../../../plugins/script/resource.ts";
 import { endLeftovers, running } from "../os/leftover_processes.ts";
 import { down, up } from "../../unit/agent/group_orders_bench.ts";
-import { contextsOn, eventually, FakeOs, group, resource } from "../../unit/agent/helpers.ts";
+import { contextsOn, FakeOs, group, resource } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 const RELEASED = { group: "g", server: "server1", mark: ":m:" };
 
@@ -90,7 +90,7 @@ async function halfStarted(
 
 Deno.test("leftover processes: a process that survives a failed start and a successful stop is reported and not killed", () =>
   halfStarted("true", async (_orders, reported, pids) => {
-    await eventually("it is reported", () => reported.length > 0);
+    await until("it is reported", () => reported.length > 0);
     const processes = `sleep (process ${pids.get("stray")})`;
     assert.deepEqual(reported, [{ kind: "leftovers", group: "g", me: "server1", processes }]);
     assert.deepEqual(await running(pids), ["stray"]);
@@ -98,9 +98,9 @@ Deno.test("leftover processes: a process that survives a failed start and a succ
 
 Deno.test("leftover processes: startup cleanup reports what a previous agent left, and nothing after a complete stop", async () => {
   await halfStarted("true", async (orders, reported) => {
-    await eventually("it is reported", () => reported.length === 1);
+    await until("it is reported", () => reported.length === 1);
     assert.equal(await orders.startupCleanup(AbortSignal.timeout(5_000)), undefined);
-    await eventually("it is reported again", () => reported.length === 2);
+    await until("it is reported again", () => reported.length === 2);
   });
   await halfStarted('kill "$(cat "$1/pid")"', async (_orders, reported) => {
     await sleep(1_500);

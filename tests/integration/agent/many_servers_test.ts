@@ -15,9 +15,10 @@ import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { MAX_SERVERS } from "../../../core/config/servers.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
 import { step } from "../../unit/cluster/quick_disk.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { until } from "../../kit/wait.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 const GROUPS = 8;
@@ -214,7 +215,7 @@ Deno.test("32 servers: heartbeats that all arrive at once are all received", asy
     }
     // Send synchronously, so that no server reads before the last has sent.
     for (const [index, wire] of wires.entries()) wire.send(heartbeats.get(SERVERS[index]!)!);
-    await eventually("all are heard", () => [...received.values()].every(({ size }) => size === MAX_SERVERS - 1));
+    await until("all are heard", () => [...received.values()].every(({ size }) => size === MAX_SERVERS - 1));
     assert.deepEqual(troubles, []);
   } finally {
     for (const wire of wires) await wire.close();

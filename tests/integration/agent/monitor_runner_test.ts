@@ -3,8 +3,8 @@ import { type CheckTiming, MonitorRunner } from "../../../core/agent/monitors/mo
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, monitor } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { contextsOn, FakeOs, monitor } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 /** Runs a monitor until `count` verdicts are there. */
@@ -16,7 +16,7 @@ async function verdictsOf(config: MonitorConfig, count: number): Promise<Verdict
     verdicts.push(verdict);
   });
   runner.run(true);
-  await eventually("verdicts", () => verdicts.length >= count);
+  await until("verdicts", () => verdicts.length >= count);
   assert.deepEqual(runner.latest?.verdict, verdicts.at(-1));
   await runner.close();
   contexts.close();
@@ -118,10 +118,10 @@ timerTest("a monitor stops promptly in the middle of a check, reports nothing mo
   );
   runner.run(true);
   runner.run(true);
-  await eventually("the first check", () => checks === 1);
+  await until("the first check", () => checks === 1);
   runner.run(false);
   runner.run(true);
-  await eventually("a report", () => reports.length >= 2);
+  await until("a report", () => reports.length >= 2);
   assert.equal(reports[0], "check 2");
   const startedMs = performance.now();
   await runner.close();
@@ -152,7 +152,7 @@ timerTest("closing waits for the check of a monitor that was stopped just before
     () => {},
   );
   runner.run(true);
-  await eventually("the check", () => begun);
+  await until("the check", () => begun);
   runner.run(false);
   await runner.close();
   assert.equal(ended, true);
@@ -172,7 +172,7 @@ timerTest("the engine learns how long a check took, and whether it ended in time
     (_name, _verdict, check) => seen.push(check),
   );
   runner.run(true);
-  await eventually("two checks", () => seen.length >= 2);
+  await until("two checks", () => seen.length >= 2);
   await runner.close();
   contexts.close();
   const [late, quick] = seen;
@@ -198,15 +198,15 @@ timerTest("the local probe runs between the checks, even while a check waits for
   const watched = { ...config, plugin: { ...config.plugin, look } };
   const runner = new MonitorRunner(watched, contexts, (_, verdict) => reported.push(verdict), { localProbeMs: 20 });
   runner.run(true);
-  await eventually("the first check", () => reported.length === 1);
+  await until("the first check", () => reported.length === 1);
   await sleep(100);
   assert.equal(reported.length, 1, "what is well on this machine is no verdict");
   here = false;
-  await eventually("looks that count", () => reported.filter(({ message }) => message === "it is gone").length >= 2);
+  await until("looks that count", () => reported.filter(({ message }) => message === "it is gone").length >= 2);
   assert.equal(runner.latest?.verdict.message, "it is gone");
-  await eventually("the check that waits", () => checks === 2);
+  await until("the check that waits", () => checks === 2);
   const before = reported.length;
-  await eventually("checks continue", () => reported.length > before + 1);
+  await until("checks continue", () => reported.length > before + 1);
   await runner.close();
   contexts.close();
   assert.ok(reported.slice(1).every(({ message }) => message === "it is gone" || message === "check 2"));
@@ -226,9 +226,9 @@ timerTest("when the local probe passes after a failure, a full check follows", a
     { localProbeMs: 10 },
   );
   runner.run(true);
-  await eventually("a failed probe", () => reported.at(-1) === "it is gone");
+  await until("a failed probe", () => reported.at(-1) === "it is gone");
   here = true;
-  await eventually("the check", () => reported.at(-1) === "all of it is well");
+  await until("the check", () => reported.at(-1) === "all of it is well");
   assert.equal(reported.filter((message) => message === "all of it is well").length, 2);
   await runner.close();
   contexts.close();
@@ -242,7 +242,7 @@ timerTest("a cloud monitor's local probe runs within seconds, not at the monitor
   const runner = new MonitorRunner({ ...config, plugin: { ...config.plugin, look } }, contexts, () => {});
   const startedMs = performance.now();
   runner.run(true);
-  await eventually("the first probe", () => probes === 1);
+  await until("the first probe", () => probes === 1);
   const passedMs = performance.now() - startedMs;
   await runner.close();
   contexts.close();

@@ -7,8 +7,8 @@ import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { trackProgram, watchPrograms } from "../../../core/os/programs.ts";
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, monitor } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { contextsOn, FakeOs, monitor } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 /** Returns checks that take a moment to end after an abort, and a record of their runs. */
@@ -50,7 +50,7 @@ timerTest("stopping or removing a monitor waits for the check that is in flight"
     const { seen, config } = slowChecks();
     await withMonitors(config, async (monitors) => {
       monitors.run("m", true);
-      await eventually("a check is in flight", () => seen.running === 1);
+      await until("a check is in flight", () => seen.running === 1);
       await end(monitors);
       assert.deepEqual(seen, { begun: 1, running: 0, most: 1 });
     });
@@ -63,16 +63,16 @@ timerTest(
     const { seen, config } = slowChecks();
     await withMonitors(monitor(() => Promise.resolve(normal("as before"))), async (monitors, reported) => {
       monitors.run("m", true);
-      await eventually("it has said something", () => reported.length > 0);
+      await until("it has said something", () => reported.length > 0);
       await monitors.change(config);
       assert.equal(monitors.checks["m"]?.verdict.message, "as before");
-      await eventually("it is checked in the new way", () => seen.running === 1);
+      await until("it is checked in the new way", () => seen.running === 1);
       let running: number | undefined;
       await monitors.change(monitor(() => {
         running ??= seen.running;
         return Promise.resolve(normal("in a third way"));
       }));
-      await eventually("it is checked in the third way", () => reported.at(-1) === "in a third way");
+      await until("it is checked in the third way", () => reported.at(-1) === "in a third way");
       assert.equal(running, 0, "two ways at once");
     });
   },
@@ -90,7 +90,7 @@ timerTest(
       monitors.add({ ...monitor(() => Promise.resolve(normal("another"))), name: "another" });
       assert.deepEqual(monitors.checks, { m: null, another: null });
       monitors.run("another", true);
-      await eventually("it is checked", () => reported.includes("another"));
+      await until("it is checked", () => reported.includes("another"));
       await monitors.remove("another");
       assert.deepEqual(Object.keys(monitors.checks), ["m"]);
       const count = reported.length;
@@ -106,15 +106,15 @@ timerTest(
     const { seen, config } = slowChecks();
     await withMonitors(config, async (monitors, reported) => {
       monitors.run("m", true);
-      await eventually("a check is in flight", () => seen.running === 1);
+      await until("a check is in flight", () => seen.running === 1);
       const named = (message: string) => monitor(() => Promise.resolve(normal(message)));
       const changes = [monitors.change(named("first")), monitors.change(named("second"))];
       await Promise.all(changes);
-      await eventually("it is checked", () => reported.length >= 2);
+      await until("it is checked", () => reported.length >= 2);
       assert.deepEqual([...new Set(reported)], ["second"]);
       const { seen: slow, config: last } = slowChecks();
       await monitors.change(last);
-      await eventually("a check is in flight", () => slow.running === 1);
+      await until("a check is in flight", () => slow.running === 1);
       const change = monitors.change(named("third"));
       await monitors.remove("m");
       await change;
@@ -128,7 +128,7 @@ timerTest("a monitor whose change is in flight at shutdown is not checked afterw
   const { seen, config } = slowChecks();
   await withMonitors(config, async (monitors, reported) => {
     monitors.run("m", true);
-    await eventually("a check is in flight", () => seen.running === 1);
+    await until("a check is in flight", () => seen.running === 1);
     const change = monitors.change(monitor(() => Promise.resolve(normal("after the end"))));
     await monitors.close();
     await change;
@@ -148,7 +148,7 @@ timerTest("the programs of a check concern only the dead man's switch of the mon
   const contexts = contextsOn(new FakeOs());
   const monitors = new Monitors([config], contexts, () => {}, { markOf: (group) => `:${group}:` });
   monitors.run("m", true);
-  await eventually("a check", () => reported.length > 0);
+  await until("a check", () => reported.length > 0);
   await monitors.close();
   contexts.close();
   for (const end of ends) end();

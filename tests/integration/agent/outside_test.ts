@@ -5,7 +5,8 @@ import { Arbiters } from "../../../core/agent/arbiters.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, tieBreaker } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
+import { contextsOn, FakeOs, tieBreaker } from "../../unit/agent/helpers.ts";
 
 const DETECTION_MS = 8_000;
 
@@ -61,7 +62,7 @@ Deno.test("an isolated server reaches nothing, and fences no other server before
     outside.witness!.submit({ do: "witness-read", group: "g", request: 1 });
     await outside.fencing.fenceServer("server2", 1);
     const answer = <Type extends Event["type"]>(type: Type) => events.find((event) => event.type === type);
-    await eventually("answers", () => answer("witness") !== undefined && answer("tie-breaker") !== undefined);
+    await until("answers", () => answer("witness") !== undefined && answer("tie-breaker") !== undefined);
     return events.flatMap((event) =>
       event.type === "witness"
         ? [event.outcome.kind !== "unreached"]
@@ -81,7 +82,7 @@ Deno.test("an isolated server reaches nothing, and fences no other server before
     await reached();
     assert.equal(stopped.length, 0);
     nowMs += 1;
-    await eventually("the answers of before are over", async () => (await reached()).every((each) => each));
+    await until("the answers of before are over", async () => (await reached()).every((each) => each));
     assert.ok(stopped.includes("server2"));
   } finally {
     await outside.close();

@@ -8,8 +8,9 @@ import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
 import { endpointOf, TOKEN } from "../../unit/http/endpoint.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { until } from "../../kit/wait.ts";
 
 const KEY = "k".repeat(64);
 const plugins = pluginLoader({ builtIns, dropInDirs: [] });
@@ -66,7 +67,7 @@ Deno.test("an operator's preflight of all servers through one agent shows what w
     const two = await startAgent(dir, "server2", yaml);
     try {
       const isConnected = (agent: Agent) => agent.view().paths.every(({ silentMs }) => silentMs !== null);
-      await eventually("both hear each other", () => isConnected(one.agent) && isConnected(two.agent));
+      await until("both hear each other", () => isConnected(one.agent) && isConnected(two.agent));
       await Deno.remove(join(two.home, "services", "db"));
 
       const found = await one.agent.api.preflight(true);
@@ -108,7 +109,7 @@ Deno.test("differing configurations are reported, and a server that is not runni
     const one = await startAgent(dir, "server1", yamlOf(ports));
     const two = await startAgent(dir, "server2", `${yamlOf(ports)}# another\n`);
     try {
-      await eventually(
+      await until(
         "the one hears the other",
         () => one.agent.view().view.servers.find(({ name }) => name === "server2")?.silentMs !== null,
       );
@@ -122,7 +123,7 @@ Deno.test("differing configurations are reported, and a server that is not runni
     try {
       assert.ok((await one.agent.api.preflight(true)).own !== null);
       const gone = () => one.agent.view().preflight!.readiness.find(({ server }) => server === "server2")!;
-      await eventually("that it is gone is noticed", () => gone().ready === false);
+      await until("that it is gone is noticed", () => gone().ready === false);
       assert.match(gone().message, /^server2 can't take over failover1 now: it has (?:left|been unreachable)/);
     } finally {
       await stop(one);
@@ -179,10 +180,10 @@ Deno.test("a move to a server that fails its preflight is refused, and accepted 
     const [one, two] = [await startAgent(dir, "server1", yaml), await startAgent(dir, "server2", yaml)];
     const move = { op: "move", group: "failover1", to: "server2", by: "alice" } as const;
     const unit = join(two.home, "services", "db");
-    await eventually("both are ready", () => one.agent.view().view.groups[0]!.servers.every(({ ready }) => ready));
+    await until("both are ready", () => one.agent.view().view.groups[0]!.servers.every(({ ready }) => ready));
     await Deno.remove(unit);
     await two.agent.api.preflight(false);
-    await eventually("server1 has fetched the report", () => one.agent.view().preflight!.peers.server2 !== undefined);
+    await until("server1 has fetched the report", () => one.agent.view().preflight!.peers.server2 !== undefined);
     for (const { agent: { operations } } of [one, two]) {
       assert.equal((await operations.dryRun(move)).refused?.kind, "target-unfit");
       assert.equal((await operations.execute(move, "server2")).refused?.kind, "target-unfit");

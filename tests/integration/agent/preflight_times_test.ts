@@ -10,9 +10,9 @@ import type { ClusterConfig } from "../../../core/config/config.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { eventually, quiet } from "../../unit/agent/helpers.ts";
+import { quiet } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 const plugins = pluginLoader({ builtIns, dropInDirs: [] });
 
@@ -103,7 +103,7 @@ Deno.test("closing waits for the preflight that is in flight", async () => {
   await withRunner("fast", () => ({ ask }), async (runner) => {
     const asked = runner.now(false);
     asked.catch(() => {});
-    await eventually("it is in flight", () => begun);
+    await until("it is in flight", () => begun);
     await runner.close();
     assert.ok(over);
   });
@@ -125,7 +125,7 @@ Deno.test("the findings of a scheduled preflight are journaled right after it, a
   });
   await withRunner("fast", parts, async (runner) => {
     runner.start();
-    await eventually("it is reported", () => found.length > 0);
+    await until("it is reported", () => found.length > 0);
   });
   assert.deepEqual(found, ["preflight-unready"]);
   // One RPC for the preflight, and one for the peers' own results.

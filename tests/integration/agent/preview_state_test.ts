@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { StateFile, storedState } from "../../../core/agent/state/state_file.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { FILES, OWNER, recall, stateOf, using } from "./state_files.ts";
 
 const [LATEST, BEFORE] = FILES;
@@ -80,7 +80,7 @@ Deno.test("the first write replaces the file that the preview would read, and br
     assert.deepEqual(await recall(dir), { state: stateOf(4), remembers: true, warnings: [] });
     await using(dir, async (file) => {
       await file.save(stateOf(5));
-      await eventually("both files the same", async () => await textIn(dir, LATEST) === await textIn(dir, BEFORE));
+      await until("both files the same", async () => await textIn(dir, LATEST) === await textIn(dir, BEFORE));
     });
     assert.deepEqual(await recall(dir), { state: stateOf(5), remembers: true, warnings: [] });
   }));

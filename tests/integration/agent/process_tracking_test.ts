@@ -11,8 +11,9 @@ import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/mark
 import script from "../../../plugins/script/resource.ts";
 import { lacks } from "../../kit/needs.ts";
 import { down, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
-import { eventually, FakeOs, resource } from "../../unit/agent/helpers.ts";
+import { FakeOs, resource } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 
 const signal = new AbortController().signal;
 const ignore = lacks("the members of resources", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
@@ -62,7 +63,7 @@ test("a resource is down only when its daemon has ended, and the others are left
   await order(up("base"));
   await order(up("db"));
   const stopping = order(down("db"));
-  await eventually("the wait is reported", () => processEvents(reported).length > 0);
+  await until("the wait is reported", () => processEvents(reported).length > 0);
   assert.deepEqual([answers.length, processEvents(reported)[0].kind, processEvents(reported)[0].resource], [
     2,
     "members-awaited",
@@ -74,7 +75,7 @@ test("a resource is down only when its daemon has ended, and the others are left
   assert.notDeepEqual(await left("base"), []);
   await order(down("base"));
   assert.deepEqual(await left(), []);
-  await eventually("the cgroups are removed", () => !existsSync(cgroupOf(mark)!));
+  await until("the cgroups are removed", () => !existsSync(cgroupOf(mark)!));
 });
 
 test("a daemon that ignores SIGTERM is killed", [
@@ -82,7 +83,7 @@ test("a daemon that ignores SIGTERM is killed", [
 ], async ({ order, told: reported, left }) => {
   await order(up("db"));
   await order(down("db"));
-  await eventually("it is gone", async () => (await left()).length === 0 || void await order(down("db")) || false);
+  await until("it is gone", async () => (await left()).length === 0 || void await order(down("db")) || false);
   assert.deepEqual(processEvents(reported).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
 });
 
@@ -141,10 +142,10 @@ test("a kill without a scan ends one resource, or the group", [
   assert.deepEqual([CGROUPS.kill(mark), CGROUPS.kill("")], [true, false]);
   for (const one of [up("base"), up("db")]) await order(one);
   assert.ok(CGROUPS.kill(resourceMark(mark, "db")));
-  await eventually("db is gone", async () => (await left("db")).length === 0);
+  await until("db is gone", async () => (await left("db")).length === 0);
   assert.notDeepEqual(await left("base"), []);
   assert.ok(CGROUPS.kill(mark));
-  await eventually("all are gone", async () => (await left()).length === 0);
+  await until("all are gone", async () => (await left()).length === 0);
 });
 
 Deno.test("process tracking: a login session without a tag belongs to a resource only by its label", () =>
@@ -185,7 +186,7 @@ test("startup cleanup kills what a failed stop has left, and what an earlier rel
 ], async ({ order, orders, mark, left }) => {
   await order(up("db"));
   await exec(["sh", "-c", "sleep 600 >/dev/null 2>&1 &"], { env: { BATON_MARK: mark }, signal });
-  await eventually("it is swept", async () => await orders.startupCleanup(signal) === undefined);
+  await until("it is swept", async () => await orders.startupCleanup(signal) === undefined);
   assert.deepEqual(await left(), []);
 });
 

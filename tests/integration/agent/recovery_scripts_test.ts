@@ -7,9 +7,9 @@ import type { RecoveryTarget } from "../../../core/cluster/spec.ts";
 import type { MonitorConfig, RecoveryScripts as Scripts } from "../../../core/config/config.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { eventually, monitor } from "../../unit/agent/helpers.ts";
+import { monitor } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -93,7 +93,7 @@ Deno.test("recovery scripts: one that takes too long is killed with its children
     assert.ok(answer?.type === "script-done");
     assert.deepEqual([answer.failure?.code, answer.failure?.timedOut], [6, true]);
     assert.match(answer.failure?.message ?? "", /sh did not finish within 300 ms and was killed/);
-    await eventually("both are gone", () => gone(pids));
+    await until("both are gone", () => gone(pids));
   });
 });
 
@@ -103,7 +103,7 @@ Deno.test("recovery scripts: self-fencing of their group aborts them, even one t
     const script = sh('sleep 30 & echo $! $$ >"$0"; wait', pids);
     const { runner, answers, order } = bench({ script }, { kind: "all-groups" });
     const running = order("script")();
-    await eventually("it runs", () => exists(pids));
+    await until("it runs", () => exists(pids));
     const later = order("script", 2);
     runner.selfFence("another");
     await Promise.all([running, later()]);
@@ -114,7 +114,7 @@ Deno.test("recovery scripts: self-fencing of their group aborts them, even one t
         /aborted .*group another/,
       );
     }
-    await eventually("both are gone", () => gone(pids));
+    await until("both are gone", () => gone(pids));
   });
   const other = bench({ script: sh("exit 0") });
   const run = other.order("script");

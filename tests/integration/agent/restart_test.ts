@@ -9,14 +9,16 @@ import { loadConfig } from "../../../core/config/load.ts";
 import { hasRestartJob } from "../../../core/os/linux/own_restart.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
 import { startOwnAgent, withAgents } from "./own_agents.ts";
 
 const plugins = pluginLoader({ builtIns, dropInDirs: [] });
 const ON_LINUX = { ignore: Deno.build.os !== "linux" };
 const WAIT_MS = 60_000;
 
-const online = (agent: Agent) => eventually("online", () => agent.view().view.groups[0].status === "online", WAIT_MS);
+const online = (agent: Agent) =>
+  until("online", () => agent.view().view.groups[0].status === "online", { withinMs: WAIT_MS });
 
 async function clusterIn(dir: string) {
   const script = (verb: string) => JSON.stringify(["sh", "-c", `echo "${verb} $BATON_SERVER" >>"$0/log"`, dir]);
@@ -42,7 +44,7 @@ groups: { main: { resources: { app: { type: script, start: ${script("start")}, s
   }
   const [active, standby] = [await start("a"), await start("b")];
   await online(active);
-  await eventually("the standby is ready", () => active.view().view.groups[0].servers[1].ready, WAIT_MS);
+  await until("the standby is ready", () => active.view().view.groups[0].servers[1].ready, { withinMs: WAIT_MS });
   await Deno.writeTextFile(join(dir, "log"), "");
   return {
     ...{ active, standby, start },
@@ -83,9 +85,9 @@ Deno.test(
         assert.ok(isSwitch(before), "the group is guarded between the agents");
         active = await cluster.start("a");
         await online(active);
-        await eventually("the old switch has ended", () => !isSwitch(before), WAIT_MS);
-        await eventually("the new one is noted", () => isSwitch(cluster.switchPid()), WAIT_MS);
-        await eventually("the standby is reachable", () => active.view().view.votes.quorum, WAIT_MS);
+        await until("the old switch has ended", () => !isSwitch(before), { withinMs: WAIT_MS });
+        await until("the new one is noted", () => isSwitch(cluster.switchPid()), { withinMs: WAIT_MS });
+        await until("the standby is reachable", () => active.view().view.votes.quorum, { withinMs: WAIT_MS });
       }
       assert.deepEqual(cluster.log(), []);
       await stop(active);

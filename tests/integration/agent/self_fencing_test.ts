@@ -16,10 +16,11 @@ import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import script from "../../../plugins/script/resource.ts";
 import service from "../../../plugins/service/resource.ts";
+import { until } from "../../kit/wait.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { endLeftovers, running } from "../os/leftover_processes.ts";
 import { programsEnded } from "../os/until.ts";
-import { contextsOn, eventually, type FakeOs, group, resource } from "../../unit/agent/helpers.ts";
+import { contextsOn, type FakeOs, group, resource } from "../../unit/agent/helpers.ts";
 
 /** Factors that scale the time budget for retries on an overloaded machine, where programs start that much later. */
 const FACTORS = [1, 4, 8] as const;
@@ -127,7 +128,7 @@ Deno.test("self-fencing: a stop script that hangs, ignores SIGTERM and has left 
     let over = false;
     const stopping = selfFencing().finally(() => over = true);
     // The address is removed without waiting for anything else.
-    await eventually("the address is off", async () => {
+    await until("the address is off", async () => {
       return (await os.nics(AbortSignal.timeout(10_000)))[0]?.addresses.length === 0;
     });
     assert.equal(over, false);

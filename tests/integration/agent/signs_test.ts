@@ -18,8 +18,8 @@ import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import { eventually, freePorts, heartbeatOf } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { freePorts, heartbeatOf } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { narrowPath } from "./two_agents.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { masked } from "../messages.ts";
@@ -88,7 +88,7 @@ Deno.test("different keys: each server reports that the other is present but unr
   const one = await open("server1", a, "server2", b);
   const two = await open("server2", b, "server1", a, OTHER);
   await closing([one.wire, two.wire], async () => {
-    await eventually("both are notified", () => {
+    await until("both are notified", () => {
       one.wire.send(heartbeatOf("server1", 1));
       two.wire.send(heartbeatOf("server2", 1));
       return one.unclear.length > 0 && two.unclear.length > 0;
@@ -111,7 +111,7 @@ Deno.test("a heartbeat-like packet from outside the configured servers marks no 
     outsider.close();
     const two = await open("server2", { host: "127.0.0.2", port }, "server1", { host: "127.0.0.1", port });
     await closing([two.wire], () =>
-      eventually("what is good arrives after it", () => {
+      until("what is good arrives after it", () => {
         two.wire.send(heartbeatOf("server2", 1));
         return one.received.length > 0;
       }));
@@ -127,7 +127,7 @@ Deno.test("a second machine with a server's name is reported with its address, a
   const second = await open("server1", at(3), "server2", at(2));
   await closing([one.wire, two.wire, second.wire], async () => {
     two.wire.send(heartbeatOf("server2", 1));
-    await eventually("both are notified", () => {
+    await until("both are notified", () => {
       one.wire.send(heartbeatOf("server1", 1));
       second.wire.send(heartbeatOf("server1", 7, { incarnation: "the second" }));
       return two.unclear.length > 0 && second.unclear.length > 0;
@@ -155,7 +155,7 @@ Deno.test("a path that drops large packets: signs pass and are verified, and sto
   const two = await open("server2", b, "server1", path.one);
   await closing([one.wire, two.wire, path], async () => {
     let sequence = 0;
-    await eventually("both know that the other one is there", () => {
+    await until("both know that the other one is there", () => {
       sequence += 1;
       one.wire.send(large("server1", sequence));
       two.wire.send(large("server2", sequence));
@@ -172,7 +172,7 @@ Deno.test("a path that drops large packets: signs pass and are verified, and sto
     );
     most = Infinity;
     const ack = (server: string) => ({ [server]: { incarnation: `${server}-1`, sentMs: sequence, taken: true } });
-    await eventually("heartbeats pass again", () => {
+    await until("heartbeats pass again", () => {
       one.wire.send(large("server1", ++sequence, ack("server2")));
       two.wire.send(large("server2", sequence, ack("server1")));
       return one.received.length > 10 && two.received.length > 10;
@@ -182,7 +182,7 @@ Deno.test("a path that drops large packets: signs pass and are verified, and sto
       const receivedBefore = two.received.length;
       one.wire.send(large("server1", ++sequence, ack("server2")));
       two.wire.send(large("server2", sequence, ack("server1")));
-      await eventually("the next one", () => two.received.length > receivedBefore);
+      await until("the next one", () => two.received.length > receivedBefore);
     }
     assert.ok(one.unclear.length + two.unclear.length - before <= 1, "who is acknowledged sends no signs");
   });
@@ -202,7 +202,7 @@ Deno.test("a server that starts after its peer receives the peer's heartbeats, a
     await closing([two.wire], async () => {
       for (let more = 0; more < 10; more++) {
         const before = two.received.length;
-        await eventually("one more is heard", () => {
+        await until("one more is heard", () => {
           if (two.received.length === before) one.wire.send(large("server1", ++sequence));
           return two.received.length > before;
         });

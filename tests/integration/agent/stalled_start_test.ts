@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { Machine } from "./own_agents.ts";
 import { DETECTION_MS, pair } from "./two_agents.ts";
 
@@ -40,10 +40,10 @@ for (const [change, { read, isDone }] of Object.entries(CHANGES)) {
       return os;
     };
     await pair([KEY, KEY], async (...servers) => {
-      await eventually("the stalled call has ended", () => outcome !== undefined);
+      await until("the stalled call has ended", () => outcome !== undefined);
       assert.deepEqual(outcome, { status: "rejected", isDone: false });
       const isOnline = ({ agent }) => agent.view().reasons.some(({ code }) => code === "online");
-      await eventually("the group is online", () => servers.some(isOnline));
+      await until("the group is online", () => servers.some(isOnline));
     }, { resources, machine });
   });
 }

@@ -4,13 +4,13 @@ import fc from "fast-check";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
 import { withSlowSyncs } from "../../unit/agent/slow_syncs.ts";
 import type { MachineFacts } from "../../../core/os/os.ts";
 import { lacks } from "../../kit/needs.ts";
 import { FILES, OWNER, recall, saveThree, stateOf, using } from "./state_files.ts";
 import "../../kit/property_seed.ts";
+import { until } from "../../kit/wait.ts";
 import { masked, rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -244,7 +244,7 @@ Deno.test({
     inDirectory(async (dir) => {
       const first = await StateFile.open(dir, OWNER);
       await first.save(stateOf(1));
-      await eventually("the other file", () => Deno.stat(join(dir, FILES[1])).then(() => true, () => false));
+      await until("the other file", () => Deno.stat(join(dir, FILES[1])).then(() => true, () => false));
       const next = join(dir, FILES[1]);
       await Deno.remove(next);
       // Opening a pipe blocks until a reader opens it.

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 
 /** The owner of the state. */
 export const OWNER = { cluster: "c", server: "server1" };
@@ -37,7 +37,7 @@ export async function saveThree(dir: string): Promise<void> {
   await using(dir, async (file) => {
     for (const epoch of [1, 2, 3]) await file.save(stateOf(epoch));
     // The second file is updated in the background.
-    await eventually("both files the same", async () => {
+    await until("both files the same", async () => {
       const [one, two] = await Promise.all(FILES.map((name) => Deno.readTextFile(join(dir, name))));
       return one === two;
     });

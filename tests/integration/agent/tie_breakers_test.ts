@@ -4,8 +4,8 @@ import { TieBreakers } from "../../../core/agent/votes/tie_breakers.ts";
 import { info, type Reason, warning } from "../../../core/cluster/reasons.ts";
 import type { QuorumConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
-import { contextsOn, eventually, FakeOs, tieBreaker } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { contextsOn, FakeOs, tieBreaker } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 interface Answer {
@@ -51,7 +51,7 @@ timerTest(
   "any: one responding tie-breaker is enough, and the silence of another is not reported",
   () =>
     ask([tieBreaker("nat", silent), tieBreaker("endpoint", reached)], async ({ answers, states }) => {
-      await eventually("answers", () => answers.length >= 5);
+      await until("answers", () => answers.length >= 5);
       assert.ok(answers.every((answer) => answer.reached));
       assert.deepEqual(states.map((state) => [state.name, state.reached]), [["nat", false], ["endpoint", true]]);
     }),
@@ -63,7 +63,7 @@ timerTest(
     for (const status of ["warning", "unknown", "error"] as const) {
       const doubtful = () => Promise.resolve({ status, code: 6, message: "half of it answers" });
       await ask([tieBreaker("nat", doubtful)], async ({ answers, states }) => {
-        await eventually("answers", () => answers.length >= 2);
+        await until("answers", () => answers.length >= 2);
         assert.ok(answers.every((answer) => !answer.reached), status);
         assert.equal(states[0]!.reached, false);
         assert.match(answers[0]!.message, status === "error" ? /\(6 : half/ : /\(106 : half/);
@@ -75,7 +75,7 @@ timerTest(
 timerTest("a tie-breaker that responds at once is probed again at its interval, not sooner", () => {
   const intervalMs = 40;
   return ask([{ ...tieBreaker("nat", reached), intervalMs }], async ({ answers }) => {
-    await eventually("answers", () => answers.length >= 4);
+    await until("answers", () => answers.length >= 4);
     const tookMs = answers[3]!.startedMs - answers[0]!.startedMs;
     // Each of the three timers may fire a millisecond early.
     assert.ok(tookMs >= 3 * intervalMs - 3, `four questions within ${tookMs} ms`);
@@ -96,10 +96,10 @@ timerTest(
     }, () => clock.nowMs());
     runner.start();
     try {
-      await eventually("answers", () => agesMs.length >= 2);
+      await until("answers", () => agesMs.length >= 2);
       backMs = 60_000;
       const count = agesMs.length;
-      await eventually("more answers", () => agesMs.length >= count + 3);
+      await until("more answers", () => agesMs.length >= count + 3);
       assert.ok(agesMs.every((ms) => ms >= 0 && ms < 10_000), `ages in ms: ${agesMs.join(", ")}`);
     } finally {
       await runner.close();
@@ -112,7 +112,7 @@ timerTest(
   "when all are silent, that is reported with the last one's message",
   () =>
     ask([tieBreaker("nat", silent), tieBreaker("endpoint", silent)], async ({ answers }) => {
-      await eventually("answers", () => answers.length >= 3);
+      await until("answers", () => answers.length >= 3);
       assert.ok(answers.every((answer) => !answer.reached));
       assert.match(answers[0]!.message, /^endpoint: is silent$/);
     }),
@@ -122,17 +122,17 @@ timerTest("all: one silent tie-breaker loses the vote and is named; the vote ret
   let answers = true;
   const flaky = tieBreaker("endpoint", () => answers ? reached() : silent());
   await ask([tieBreaker("nat", reached), flaky], async ({ answers: reported, states }) => {
-    await eventually("all answer", () => reported.at(-1)?.reached === true);
+    await until("all answer", () => reported.at(-1)?.reached === true);
     assert.equal(reported.at(-1)?.message, "nat: answers; endpoint: answers");
     answers = false;
-    await eventually("one is lost", () => reported.at(-1)?.reached === false);
+    await until("one is lost", () => reported.at(-1)?.reached === false);
     assert.equal(reported.at(-1)?.message, "endpoint: is silent");
     assert.deepEqual(states.map((state) => state.reached), [true, false]);
     const count = reported.length;
-    await eventually("more questions", () => reported.length >= count + 5);
+    await until("more questions", () => reported.length >= count + 5);
     assert.ok(reported.slice(count).every((answer) => !answer.reached));
     answers = true;
-    await eventually("it is found", () => reported.at(-1)?.reached === true);
+    await until("it is found", () => reported.at(-1)?.reached === true);
   }, "all");
 });
 
@@ -140,16 +140,16 @@ timerTest("several tie-breakers: each one's change is journaled, even before it 
   let answers = true;
   const flaky = tieBreaker("nat", () => answers ? reached() : silent());
   await ask([flaky, tieBreaker("endpoint", reached)], async ({ answers: reported, notes }) => {
-    await eventually("both are reached", () => notes.length === 2);
+    await until("both are reached", () => notes.length === 2);
     answers = false;
-    await eventually("one is lost", () => notes.length === 3);
+    await until("one is lost", () => notes.length === 3);
     await sleep(80);
     const failure = { message: "is silent" };
     assert.deepEqual(notes[2], warning({ kind: "tie-breaker-lost", name: "nat", failure }));
     assert.equal(notes.length, 3, "once for a change, not for each question");
     assert.ok(reported.every((answer) => answer.reached), "together they are reached all the time");
     answers = true;
-    await eventually("it is found", () => notes.length === 4);
+    await until("it is found", () => notes.length === 4);
     assert.deepEqual(notes[3], info({ kind: "tie-breaker-reached", name: "nat", again: true, message: "answers" }));
   });
 });
@@ -158,7 +158,7 @@ timerTest(
   "changes of a single tie-breaker are journaled only by the engine",
   () =>
     ask([tieBreaker("nat", silent)], async ({ answers, notes }) => {
-      await eventually("answers", () => answers.length >= 3);
+      await until("answers", () => answers.length >= 3);
       assert.deepEqual(notes, []);
     }),
 );
@@ -166,11 +166,11 @@ timerTest(
 timerTest("a tie-breaker that is lost and found is reported as it changes", async () => {
   let answers = true;
   await ask([tieBreaker("nat", () => answers ? reached() : silent())], async ({ answers: reported }) => {
-    await eventually("reached", () => reported.at(-1)?.reached === true);
+    await until("reached", () => reported.at(-1)?.reached === true);
     answers = false;
-    await eventually("lost", () => reported.at(-1)?.reached === false);
+    await until("lost", () => reported.at(-1)?.reached === false);
     answers = true;
-    await eventually("found", () => reported.at(-1)?.reached === true);
+    await until("found", () => reported.at(-1)?.reached === true);
   });
 });
 
@@ -182,7 +182,7 @@ timerTest("a vote counts from when the probe began, not from when the response c
     return normal("answers");
   }, { intervalMs: 10, timeoutMs: 1_000 });
   return ask([slow], async ({ answers }) => {
-    await eventually("answers", () => answers.length >= 2);
+    await until("answers", () => answers.length >= 2);
     for (const [index, { startedMs }] of answers.entries()) assert.ok(startedMs <= begun[index]!);
   });
 });
@@ -199,7 +199,7 @@ timerTest("a timeout, an exception and an invalid verdict count as silence", asy
   ];
   for (const probe of bad) {
     await ask([tieBreaker("nat", probe)], async ({ answers }) => {
-      await eventually("an answer", () => answers.length >= 1);
+      await until("an answer", () => answers.length >= 1);
       assert.equal(answers[0]!.reached, false);
     });
   }
@@ -220,7 +220,7 @@ timerTest("new tie-breakers are probed alongside the current ones until they res
   });
   runner.start();
   try {
-    await eventually("the first answers", () => seen.length >= 2);
+    await until("the first answers", () => seen.length >= 2);
     const next = { quorum: [tieBreaker("new", named("new"))], tieBreaker: "any" as const };
     const others = await runner.stage(next, new AbortController().signal);
     assert.ok(seen.every((message) => /old/.test(message)), seen.join());
@@ -228,7 +228,7 @@ timerTest("new tie-breakers are probed alongside the current ones until they res
     assert.match(seen.at(-1)!, /new/);
     assert.deepEqual(runner.states.map(({ name }) => name), ["new"]);
     const count = seen.length;
-    await eventually("more answers", () => seen.length >= count + 3);
+    await until("more answers", () => seen.length >= count + 3);
     assert.ok(seen.slice(count).every((message) => /new/.test(message)), seen.join());
   } finally {
     await runner.close();
@@ -251,7 +251,7 @@ timerTest("new tie-breakers that don't respond replace nothing, and the reason i
       /server1 .*new tie-breakers \(.*is silent.*\)/,
     );
     const count = seen.length;
-    await eventually("the old one is still asked", () => seen.length >= count + 2);
+    await until("the old one is still asked", () => seen.length >= count + 2);
     assert.ok(seen.every((one) => one));
     assert.deepEqual(runner.states.map(({ name }) => name), ["old"]);
   } finally {
@@ -315,10 +315,10 @@ timerTest(
       record: () => {},
     });
     tieBreakers.start();
-    await eventually("the old one is asked", () => running === 1);
+    await until("the old one is asked", () => running === 1);
     const next = { quorum: [slow("new", () => probes++ === 0)], tieBreaker: "any" as const };
     const others = await tieBreakers.stage(next, new AbortController().signal);
-    await eventually("the new one is asked again", () => running === 2);
+    await until("the new one is asked again", () => running === 2);
     others.commit();
     await tieBreakers.close();
     contexts.close();

@@ -6,8 +6,7 @@ import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import assert from "node:assert/strict";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { DETECTION_MS, pair, type Server } from "./two_agents.ts";
 
 /** Enough polls, 100 ms apart, to outlast the detection time. */
@@ -19,27 +18,27 @@ const keysOf = ({ agent }: Server) => agent.view().keys!;
 Deno.test("the key is rotated in a running cluster, server by server and in two steps, and no group moves", async () => {
   const [old, next] = [newKey(), newKey()];
   await pair([old, old], async (one, two) => {
-    await eventually("server1 is active", () => groupOf(one).status === "online");
+    await until("server1 is active", () => groupOf(one).status === "online");
     const { epoch } = groupOf(one);
     const lines = () => [one, two].flatMap(({ agent }) => agent.view().reasons);
     // On a busy machine the second server may start so late that the first one reports it as unreachable.
     const earlier = new Set(lines().map((line) => JSON.stringify(line)));
     await one.write(next, old);
-    await eventually("it waits for server2", () => keysOf(one).accepted === 2 && keysOf(one).waiting.length === 1);
+    await until("it waits for server2", () => keysOf(one).accepted === 2 && keysOf(one).waiting.length === 1);
     await two.write(next, old);
-    await eventually("both accept both", () => [one, two].every((each) => keysOf(each).waiting.length === 0));
+    await until("both accept both", () => [one, two].every((each) => keysOf(each).waiting.length === 0));
     assert.equal(keysOf(two).accepted, 2);
     await one.write(next);
-    await eventually("server1 has the new one alone", () => keysOf(one).accepted === 1);
+    await until("server1 has the new one alone", () => keysOf(one).accepted === 1);
     await two.write(next);
-    await eventually("server2 as well", () => keysOf(two).accepted === 1);
+    await until("server2 as well", () => keysOf(two).accepted === 1);
     // The hard way too: one server drops a key from its file before the other has the next one.
     const third = newKey();
     await one.write(third);
-    await eventually("the former one stays for server2", () => keysOf(one).accepted === 2);
+    await until("the former one stays for server2", () => keysOf(one).accepted === 2);
     assert.deepEqual(keysOf(one).waiting, ["server2"]);
     await two.write(third);
-    await eventually("nobody needs it any more", () => [one, two].every((each) => keysOf(each).accepted === 1));
+    await until("nobody needs it any more", () => [one, two].every((each) => keysOf(each).accepted === 1));
     assert.deepEqual([groupOf(one).status, groupOf(one).epoch], ["online", epoch], "no group has moved");
     const codes = lines().filter((line) => !earlier.has(JSON.stringify(line))).map(({ code }) => code);
     for (const code of ["lease-lost", "peer-silent", "peer-unclear"]) assert.ok(!codes.includes(code as never), code);
@@ -58,7 +57,7 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
   const [ours, theirs] = [newKey(), newKey()];
   await pair([ours, theirs], async (one, two) => {
     const unclear = ({ agent }: Server) => agent.view().view.servers.find(({ unclear }) => unclear)?.unclear;
-    await eventually("both know that the other one is there", () => unclear(one)?.cause === "key" && !!unclear(two));
+    await until("both know that the other one is there", () => unclear(one)?.cause === "key" && !!unclear(two));
     for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
@@ -73,7 +72,7 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
     assert.match(found[0]!.message, /packets arrive from server2 but can't be used: .*a different key/);
     await two.write(ours);
-    await eventually("server1 is active", () => groupOf(one).status === "online");
+    await until("server1 is active", () => groupOf(one).status === "online");
     assert.equal(unclear(one), undefined);
   });
 });
@@ -83,7 +82,7 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
   let most = 548;
   await pair([key, key], async (one, two) => {
     const unclear = ({ agent }: Server) => agent.view().view.servers.find(({ unclear }) => unclear)?.unclear;
-    await eventually("both know that the other one is there", () => unclear(one)?.cause === "size" && !!unclear(two));
+    await until("both know that the other one is there", () => unclear(one)?.cause === "size" && !!unclear(two));
     for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
@@ -91,11 +90,11 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
     assert.match(JSON.stringify(groupOf(one).waiting), /"kind":"vote-forgotten","unheard":\["server2"\]/);
     assert.match(problemsText(one), /baton explain server2/);
     most = Infinity;
-    await eventually("server1 is active", () => groupOf(one).status === "online");
+    await until("server1 is active", () => groupOf(one).status === "online");
     // Now that they have communicated, the active server keeps the group, and the standby does not start it.
     const { epoch } = groupOf(one);
     most = 548;
-    await eventually("both know it again", () => unclear(one)?.cause === "size" && unclear(two)?.cause === "size");
+    await until("both know it again", () => unclear(one)?.cause === "size" && unclear(two)?.cause === "size");
     for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
       assert.equal(groupOf(two).status, "offline");

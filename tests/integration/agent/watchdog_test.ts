@@ -7,9 +7,8 @@ import type { Os } from "../../../core/os/os.ts";
 import { WatchdogDevice } from "../../../core/os/watchdog.ts";
 import { Lateness } from "../../../sandbox/demo/lateness.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { masked, rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -282,7 +281,7 @@ Deno.test("watchdog: a real agent feeds it on its own wake-ups, not while hung o
     })();
     try {
       const lateness = new Lateness();
-      await eventually("it is fed", () => fed.length >= 8);
+      await until("it is fed", () => fed.length >= 8);
       lateness.look([agent.pid]);
       const gaps = fed.slice(1).map((ms, index) => ms - fed[index]!);
       // It is fed every 150 ms at the fast timing, and never a whole timeout later.
@@ -297,10 +296,10 @@ Deno.test("watchdog: a real agent feeds it on its own wake-ups, not while hung o
       await sleep(1_200);
       assert.equal(fed.length, count, "a frozen agent feeds nothing");
       agent.kill("SIGCONT");
-      await eventually("it is fed again", () => fed.length > count);
+      await until("it is fed again", () => fed.length > count);
       agent.kill("SIGTERM");
       assert.equal((await agent.status).code, 0);
-      await eventually("the last thing it says is V", () => stopped);
+      await until("the last thing it says is V", () => stopped);
     } finally {
       try {
         agent.kill("SIGKILL");

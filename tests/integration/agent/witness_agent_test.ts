@@ -6,8 +6,9 @@ import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
 import type { WitnessPlugin } from "../../../core/plugin/contract.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { until } from "../../kit/wait.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 
@@ -85,8 +86,8 @@ groups:
     const one = await start("server1");
     const two = await start("server2");
     const agents = [one.agent, two.agent];
-    await eventually("server1 is online", () => one.group().status === "online");
-    await eventually("both reach the witness", () => agents.every((agent) => agent.view().witness?.reached === true));
+    await until("server1 is online", () => one.group().status === "online");
+    await until("both reach the witness", () => agents.every((agent) => agent.view().witness?.reached === true));
     assert.equal(store.prepared, 2);
     const { name, type, message, latencyMs } = two.agent.view().witness!;
     assert.deepEqual([name, type, message], ["store", "memory", "responded"]);
@@ -96,19 +97,19 @@ groups:
     store.full = true;
     const { own } = await one.agent.api.preflight(false);
     assert.deepEqual([own!.findings[0]!.status, own!.findings[0]!.message], ["error", "the store is full"]);
-    await eventually("the standby hears that the active server can't write", () => heard() === "write");
+    await until("the standby hears that the active server can't write", () => heard() === "write");
     store.full = false;
-    await eventually("the witness answers", () => one.agent.view().witness?.reached === true);
+    await until("the witness answers", () => one.agent.view().witness?.reached === true);
     await one.agent.api.preflight(false);
-    await eventually("it clears", () => heard() === "");
+    await until("it clears", () => heard() === "");
 
     one.agent.abandon("the test ends it");
     await one.agent.ended;
-    await eventually("server2 is online", () => two.group().status === "online");
+    await until("server2 is online", () => two.group().status === "online");
     const read = readRecord(store.records.get("c/failover1")?.text ?? "");
     assert.ok("record" in read && read.record.holder === "server2", JSON.stringify(read));
 
     store.down = true;
-    await eventually("the witness is lost", () => two.agent.view().witness?.reached === false);
+    await until("the witness is lost", () => two.agent.view().witness?.reached === false);
     assert.equal(two.agent.view().witness?.message, "(99 : the store is down)");
   }));

@@ -7,8 +7,8 @@ import type { Event, WitnessOutcome, WitnessRecord } from "../../../core/cluster
 import type { WitnessConfig } from "../../../core/config/config.ts";
 import type { WitnessPlugin } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { contextsOn, eventually, FakeOs } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { contextsOn, FakeOs } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { MAX_COUNT, MAX_PROMISE_MS } from "../../../core/cluster/numbers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 import "../../kit/property_seed.ts";
@@ -69,7 +69,7 @@ async function on(
       write: (expected, group = "g") =>
         runner.submit({ do: "witness-write", group, request: ++request, expected, record: RECORD }),
       next: async () => {
-        await eventually("an answer", () => answers.length > taken);
+        await until("an answer", () => answers.length > taken);
         return answers[taken++]!.outcome;
       },
     });
@@ -302,10 +302,10 @@ timerTest(
       write(null, "a");
       read("b");
       gates.get("b")!.resolve();
-      await eventually("b is answered", () => answers.length === 1);
+      await until("b is answered", () => answers.length === 1);
       assert.deepEqual(answers.map(({ group, request }) => [group, request]), [["b", 3]]);
       gates.get("a")!.resolve();
-      await eventually("a is answered", () => answers.length === 3);
+      await until("a is answered", () => answers.length === 3);
       assert.deepEqual(answers.slice(1).map(({ request, outcome }) => [request, outcome.kind]), [[1, "none"], [
         2,
         "written",
@@ -321,14 +321,14 @@ timerTest("requests that overflow the queue are answered too, each once", async 
   await on({ read: () => gate.promise }, async ({ read, answers }) => {
     for (let question = 0; question < 12; question++) read();
     assert.equal(answers.length, 0, "nothing is answered within the step that asks");
-    await eventually("those that can't wait are answered", () => answers.length === 7);
+    await until("those that can't wait are answered", () => answers.length === 7);
     assert.ok(
       answers.every(({ outcome }) =>
         outcome.kind === "unreached" && /requests for group g are still waiting/.test(outcome.message)
       ),
     );
     gate.resolve(null);
-    await eventually("all are answered", () => answers.length === 12);
+    await until("all are answered", () => answers.length === 12);
     assert.deepEqual(answers.map(({ request }) => request).sort((a, b) => a - b), [...Array(12)].map((_, n) => n + 1));
   });
 });
@@ -342,7 +342,7 @@ timerTest("after closing nothing is answered, and no queued call begins", async 
   await on({ read }, async ({ read, write, runner, answers }) => {
     read();
     write(null);
-    await eventually("the first is in flight", () => calls === 1);
+    await until("the first is in flight", () => calls === 1);
     await runner.close();
     read();
     await sleep(20);
@@ -365,7 +365,7 @@ timerTest("closing waits for calls in flight, so none completes afterwards", asy
   };
   await on({ read }, async ({ read, runner }) => {
     read();
-    await eventually("it is in flight", () => begun);
+    await until("it is in flight", () => begun);
     await runner.close();
     assert.ok(over);
   });

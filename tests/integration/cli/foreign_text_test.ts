@@ -12,9 +12,10 @@ import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { RAW } from "../../unit/base/raw_text.ts";
-import { eventually, freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";
+import { freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { until } from "../../kit/wait.ts";
 
 const NASTY = "\x1b[2J\x1b]0;owned\x07 bell\rback\x9b31m";
 
@@ -115,7 +116,7 @@ monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s
         log: () => ({ ...quiet, warn: (text) => received.push(text) }),
       });
       try {
-        await eventually("both have failed", () => {
+        await until("both have failed", () => {
           const { reasons, checks } = agent.view();
           return (checks["look"] ?? null) !== null && reasons.some(({ code }) => code === "activation-failed");
         });

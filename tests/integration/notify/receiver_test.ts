@@ -4,8 +4,7 @@ import { elapsed } from "../../../core/base/deadline.ts";
 import type { ReceiverConfig } from "../../../core/config/receiver.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
 import { Receiver } from "../../../core/features/notify/receiver.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { alert, brief, receiverConfig } from "../../unit/notify/alerts.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
@@ -74,7 +73,7 @@ timerTest("receiver: five servers see twenty problems at the same moments, and e
     await sleep(2);
     servers.all.forEach((one) => one.observe([alert(`g${step}`)]));
     expected.push(`firing g${step}`, ...(step === 0 ? [] : [`resolved g${step - 1}`]));
-    await eventually("it is reported", () => servers.delivered().length >= expected.length);
+    await until("it is reported", () => servers.delivered().length >= expected.length);
   }
   await sleep(100);
   assert.deepEqual(servers.delivered(), expected);
@@ -85,9 +84,9 @@ timerTest("receiver: another server sends what one can't, whether that one fails
   const fails = servers.add("a", () => false);
   const hangs = servers.add("b", () => new Promise(() => {}), { timeoutMs: 50 });
   for (const one of [fails, hangs]) one.observe([alert("g")]);
-  await eventually("both have tried", () => servers.troubles.length === 2);
+  await until("both have tried", () => servers.troubles.length === 2);
   servers.add("c").observe([alert("g")]);
-  await eventually("it is reported", () => servers.delivered().length > 0);
+  await until("it is reported", () => servers.delivered().length > 0);
   assert.deepEqual(servers.troubles.toSorted(), ["a: refused", "b: no response within 50 ms"]);
   assert.equal(servers.arrived[0]!.server, "c");
 });
@@ -100,12 +99,12 @@ timerTest(
     const one = servers.add("a", () => works);
     one.observe([alert("g")]);
     one.add(alert("e", { status: "event", severity: "warning" }));
-    await eventually("it tries again", () => servers.attempts.length >= 3);
+    await until("it tries again", () => servers.attempts.length >= 3);
     assert.equal(new Set(servers.attempts.map(({ id }) => id)).size, 1);
     one.observe([alert("h")]);
-    await eventually("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
+    await until("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
     works = true;
-    await eventually("it is reported", () => servers.delivered().length > 0);
+    await until("it is reported", () => servers.delivered().length > 0);
     assert.deepEqual([servers.delivered(), servers.troubles], [["firing h", "event e"], ["a: refused"]]);
   },
 );
@@ -116,11 +115,11 @@ timerTest(
     await using servers = new Servers();
     const [one] = [servers.add("a"), servers.add("b")];
     one.observe([alert("g")]);
-    await eventually("the other one knows", () => servers.all.get("b")!.state.entries.length === 1);
+    await until("the other one knows", () => servers.all.get("b")!.state.entries.length === 1);
     await sleep(4 * times.askMs);
     assert.deepEqual(servers.delivered(), ["firing g"]);
     servers.remove("a");
-    await eventually("its end is reported", () => servers.delivered().length === 2);
+    await until("its end is reported", () => servers.delivered().length === 2);
     assert.deepEqual([servers.delivered()[1], servers.arrived[1]!.server], ["resolved g", "b"]);
   },
 );
@@ -128,7 +127,7 @@ timerTest(
 timerTest("receiver: 120 problems at once are three notifications", async () => {
   await using servers = new Servers();
   servers.add("a").observe(Array.from({ length: 120 }, (_, number) => alert(`g${number}`)));
-  await eventually("all are notified", () => servers.delivered().length === 120);
+  await until("all are notified", () => servers.delivered().length === 120);
   assert.deepEqual(servers.arrived.map(({ alerts }) => alerts.length), [50, 50, 20]);
 });
 
@@ -140,10 +139,10 @@ timerTest(
     let refusals = 2;
     const receiver = servers.add("a", () => refusals-- <= 0);
     receiver.observe([alert("g")]);
-    await eventually("it is repeated", () => servers.delivered().length >= 3);
+    await until("it is repeated", () => servers.delivered().length >= 3);
     assert.equal(new Set(servers.attempts.map(({ time }) => time)).size, servers.attempts.length);
     receiver.observe([]);
-    await eventually("it ends", () => servers.delivered().includes("resolved g"));
+    await until("it ends", () => servers.delivered().includes("resolved g"));
     await sleep(1_000);
     assert.equal(servers.delivered().at(-1), "resolved g");
   },

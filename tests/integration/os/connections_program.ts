@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { checked } from "../../../core/os/exec.ts";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 
 /** For each line `HOST PORT COUNT`: waits on that many connections, and reconnects as soon as one ends. */
 const CLIENTS = `
@@ -47,7 +47,7 @@ async function open(ip: string, port: number): Promise<string[]> {
 async function connect(ip: string, port: number, count = 1): Promise<string[]> {
   const wanted = accepted.length + count;
   clients.stdin.write(`${ip} ${port} ${count}\n`);
-  await eventually(`clients connect to ${ip}`, () => accepted.length >= wanted, 20_000);
+  await until(`clients connect to ${ip}`, () => accepted.length >= wanted, { withinMs: 20_000 });
   return await open(ip, port);
 }
 
@@ -66,7 +66,7 @@ for (
   // The kernel forgets the hardware address of a client that has been idle for long.
   await here("ip neigh flush all");
   await os.closeAddress(ip, signal);
-  await eventually(`no client of ${ip} waits`, async () => (await open(ip, port)).length === 0, 10_000);
+  await until(`no client of ${ip} waits`, async () => (await open(ip, port)).length === 0, { withinMs: 10_000 });
   assert.deepEqual(await open(ip, 22), ssh);
   assert.equal(await here(`ip -o addr show to ${ip}`), "");
 }
@@ -78,6 +78,6 @@ await here("ip addr add 203.0.113.1/32 dev lo; ip route replace table local loca
 const outbound = await Deno.connect({ hostname: "203.0.113.1", port: 6379 });
 assert.equal(outbound.localAddr.hostname, "10.9.0.1");
 await os.resetClients("10.9.0.1", ["172.16.0.0/12"], signal);
-await eventually("the client is reset", async () => (await open("10.9.0.1", 5432))[0] !== own[0], 10_000);
+await until("the client is reset", async () => (await open("10.9.0.1", 5432))[0] !== own[0], { withinMs: 10_000 });
 assert.equal(await outbound.write(new Uint8Array(1)), 1);
 Deno.exit();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { networkLockOf } from "../../../core/os/linux/network_locks.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 
 const NAME = "network locks: a process that is exiting has no mount table, which is no error";
 
@@ -11,7 +11,9 @@ Deno.test(NAME, { ignore: Deno.build.os !== "linux" }, async () => {
   const output = parent.stdout.getReader();
   const pid = Number(new TextDecoder().decode((await output.read()).value));
   await output.cancel();
-  await eventually("a zombie", async () => (await Deno.readTextFile(`/proc/${pid}/stat`)).includes(") Z "), 30_000);
+  await until("a zombie", async () => (await Deno.readTextFile(`/proc/${pid}/stat`)).includes(") Z "), {
+    withinMs: 30_000,
+  });
   assert.equal(await networkLockOf([pid, parent.pid]), undefined);
   assert.equal(await networkLockOf([pid]), undefined);
 });

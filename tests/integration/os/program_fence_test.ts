@@ -8,9 +8,8 @@ import { ProgramFence, whyNoProgramFence } from "../../../core/os/linux/program_
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { CGROUPS, killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { lacks } from "../../kit/needs.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { planned, stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -33,7 +32,7 @@ function withPaused(name: string, work) {
         await fence.confirm(signal);
         await Deno.writeTextFile(join(dir, "go"), "");
         const hasActed = () => existsSync(join(dir, "acted"));
-        const isGone = () => eventually("its end", async () => (await marked(group, signal)).length === 0);
+        const isGone = () => until("its end", async () => (await marked(group, signal)).length === 0);
         await work({ fence, group, mark, dir, hasActed, isGone, stop: () => exec(["true"], { env, signal }) });
       } finally {
         fence.disable("the test has ended");
@@ -47,7 +46,7 @@ withPaused("paused programs act only after the resume", async ({ fence, hasActed
   await sleep(200);
   assert.ok(!hasActed());
   fence.thaw();
-  await eventually("it acts", hasActed);
+  await until("it acts", hasActed);
 });
 
 withPaused("killed programs never run again, and the stop command does", async ({ fence, hasActed, isGone, stop }) => {

@@ -1,7 +1,7 @@
 /** Helpers for dead man's switches with and without their supervisor, the process that runs their stop commands. */
 import { readlinkSync } from "node:fs";
 import type { SwitchProgram } from "../../../core/os/dead_mans_switch.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 
 const linkOf = (path: string) => {
   try {
@@ -14,7 +14,7 @@ const linkOf = (path: string) => {
 /** Waits until a switch knows a supervisor other than `former`. Returns its process id. */
 export async function supervisorOf(switchPid: number, former?: number): Promise<number> {
   let found: number | undefined;
-  await eventually("a supervisor", () => {
+  await until("a supervisor", () => {
     const pipe = linkOf(`/proc/${switchPid}/fd/6`);
     found = [...Deno.readDirSync("/proc")].map(({ name }) => Number(name)).find((pid) => {
       try {
@@ -26,7 +26,7 @@ export async function supervisorOf(switchPid: number, former?: number): Promise<
       }
     });
     return found !== undefined;
-  }, 60_000);
+  }, { withinMs: 60_000 });
   return found!;
 }
 

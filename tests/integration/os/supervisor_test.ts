@@ -5,8 +5,8 @@ import os from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -46,7 +46,7 @@ Deno.test("one supervisor serves all switches, is out of the agent's reach, and 
     await first.disarm();
     second.alive(1);
     await endOf(second);
-    await eventually("its end", () => !runs(pid));
+    await until("its end", () => !runs(pid));
     assert.equal(await log(), "second\n");
   }));
 
@@ -65,7 +65,7 @@ Deno.test("a supervisor starts ahead of an expected switch and serves it, or end
     }
     end.abort();
     await expecting;
-    await eventually("its end", () => !runs(pid));
+    await until("its end", () => !runs(pid));
   }
 });
 
@@ -105,7 +105,7 @@ Deno.test("a stop that hangs holds up no other group", () =>
     const [hanging, other] = [await arm("echo hangs >>log; sleep 600"), await arm("echo $PPID >>log")];
     const pid = await supervisorOf(other.pid);
     hanging.alive(1);
-    await eventually("the first stop", async () => await log() !== "");
+    await until("the first stop", async () => await log() !== "");
     other.alive(1);
     await endOf(other);
     assert.equal(await log(), `hangs\n${pid}\n`);
@@ -140,7 +140,7 @@ Deno.test("a switch does not wait for a supervisor that hangs", () =>
     armed.alive(1);
     await endOf(armed);
     Deno.kill(pid, "SIGCONT");
-    await eventually("its end", () => !runs(pid));
+    await until("its end", () => !runs(pid));
     assert.equal(await log(), "stopped\n");
   }));
 
@@ -149,7 +149,7 @@ Deno.test("a supervisor that hangs during a stop is replaced, and one that waits
     const armed = await arm("echo stop >>log; if mkdir once; then sleep 0.6; kill -STOP $PPID; else sleep 7; fi");
     const pid = await supervisorOf(armed.pid);
     armed.alive(1);
-    await eventually("its end", () => !runs(pid), 120_000);
+    await until("its end", () => !runs(pid), { withinMs: 120_000 });
     await endOf(armed);
     assert.equal(await log(), "stop\nstop\n");
   }));
@@ -161,7 +161,7 @@ Deno.test("a supervisor that wakes up does not repeat the stop of its replacemen
     const pid = await supervisorOf(other.pid);
     Deno.kill(pid, "SIGSTOP");
     slow.alive(1);
-    await eventually("the replacement's stop", async () => await log() !== "", 60_000);
+    await until("the replacement's stop", async () => await log() !== "", { withinMs: 60_000 });
     Deno.kill(pid, "SIGCONT");
     // It reads its commands in sequence, so it has handled the first when the second is done.
     other.alive(1);
@@ -182,7 +182,7 @@ Deno.test("the stop commands still run when the agent and the supervisor are kil
     agent.kill("SIGSTOP");
     for (const pid of [supervisor, agent.pid, service]) Deno.kill(pid, "SIGKILL");
     await Promise.all([agent.status, output.cancel()]);
-    await eventually("the end of the switch", () => !runs(guard), 60_000);
+    await until("the end of the switch", () => !runs(guard), { withinMs: 60_000 });
     assert.ok(existsSync(flag));
   }));
 

@@ -10,8 +10,8 @@ import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import type { SwitchResource } from "../../../core/os/switch_plan.ts";
 import { lacks } from "../../kit/needs.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { planned, stops } from "./plan.ts";
 import { endOf, withoutSupervisor } from "./supervised.ts";
 
@@ -49,11 +49,11 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
         try {
           await exec(["sh", "-c", service, dir], { env: { BATON_MARK: mark, BATON_RESOURCE: "db" }, signal });
           await Deno.writeTextFile(join(cgroup, "cgroup.freeze"), "1");
-          await eventually("frozen", () => Deno.readTextFileSync(join(cgroup, "cgroup.events")).includes("frozen 1"));
+          await until("frozen", () => Deno.readTextFileSync(join(cgroup, "cgroup.events")).includes("frozen 1"));
           await Deno.writeTextFile(join(dir, "go"), "");
           await Deno.writeTextFile(fenceFile, `bar ${dir}/a\\x2d bar\ncgroup ${cgroup}/missing\ncgroup ${cgroup}\n`);
           assert.equal(await fire(dir, planned("db", [], { fencedBy: "processes", fenceFile }), -30_000), false);
-          await eventually("its end", async () => (await marked(mark, signal)).length === 0);
+          await until("its end", async () => (await marked(mark, signal)).length === 0);
           assert.deepEqual(["a\\x2d bar", "acted"].map((name) => existsSync(join(dir, name))), [true, false]);
         } finally {
           await killMarked(mark, signal);

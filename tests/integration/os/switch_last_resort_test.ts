@@ -11,8 +11,8 @@ import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { LINES, ticks } from "../../../core/os/switch_lines.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
 import { lacks } from "../../kit/needs.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { stops } from "./plan.ts";
 
 /** A deadline that no test reaches. */
@@ -62,7 +62,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       lines: () => within(100),
       ways: ["echo power >>log; touch off"],
       ...{ sharesMs: 1_000, poolMs: NEVER_MS, stopTimeMs: 200 },
-    }, ({ read }) => eventually("the last resort", async () => await read("log") === "power\n", 30_000)));
+    }, ({ read }) => until("the last resort", async () => await read("log") === "power\n", { withinMs: 30_000 })));
 
   Deno.test(`${shell}: a stop that hangs does not hold up the last resort, whose methods run in sequence`, () =>
     afterDeath(shell, {
@@ -81,7 +81,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       lines: () => within(100),
       ways: ["sleep 600", "sleep 1.2; echo power >>log; touch off"],
       withinMs: 20,
-    }, ({ read }) => eventually("the last resort", async () => await read("log") === "power\n", 30_000)));
+    }, ({ read }) => until("the last resort", async () => await read("log") === "power\n", { withinMs: 30_000 })));
 
   Deno.test(`${shell}: killing what the stop commands have left does not kill the last resort`, () =>
     inDirectory(async (dir) => {
@@ -94,9 +94,9 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       try {
         armed.deadline!(1_500);
         armed.alive(1);
-        await eventually("it stops", () => existsSync(stopped));
+        await until("it stops", () => existsSync(stopped));
         await killMarked(mark, signal);
-        await eventually("the last resort", () => existsSync(power));
+        await until("the last resort", () => existsSync(power));
       } finally {
         await armed.disarm();
         // A disarm waits only a second for its kill. This kills what the later stops have left, and outlasts that kill.
@@ -141,7 +141,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
         return LINES.by(firstMs = uptimeMs() + 4_000);
       },
     }, async ({ ended, read, dir }) => {
-      await eventually("the first deadline is over", () => uptimeMs() > firstMs + 500);
+      await until("the first deadline is over", () => uptimeMs() > firstMs + 500);
       await Deno.writeTextFile(join(dir, "go"), "");
       await ended;
       assert.deepEqual([await read("log"), await read("pid")], ["", "down"]);
@@ -164,7 +164,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       const mark = `:${crypto.randomUUID()}:`;
       const env = { BATON_MARK: mark, BATON_RESOURCE: "db" };
       await exec(["sh", "-c", "env -i setsid -f sleep 600 >/dev/null 2>&1"], { env, signal });
-      await eventually("it is alone", async () => /^sleep [^,]*$/.test((await marked(mark, signal)).join()));
+      await until("it is alone", async () => /^sleep [^,]*$/.test((await marked(mark, signal)).join()));
       await afterDeath(shell, { stop: ["true"], lines: () => within(NEVER_MS), mark }, ({ ended }) => ended);
       assert.deepEqual(await marked(mark, signal), []);
       assert.ok(!existsSync(cgroupOf(mark)!));

@@ -6,8 +6,8 @@ import { removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import type { SwitchPlan, SwitchResource } from "../../../core/os/switch_plan.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { planned } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
@@ -212,7 +212,7 @@ for (const [title, one] of Object.entries(CASES)) {
         }, one);
         assert.match((await read("log")).trim().replaceAll("\n", " "), one.log);
         assert.equal(await read("power") ? "power" : isDown ? "down" : "up", one.ends);
-        if (one.ends === "power") await eventually("the reason", async () => await read("reason") !== "");
+        if (one.ends === "power") await until("the reason", async () => await read("reason") !== "");
         else assert.deepEqual([await read("reason"), await marked(mark, signal)], ["", []]);
         if (one.reason) assert.equal(await read("reason"), `format 1\n${one.reason}`);
       } finally {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { View } from "../../../core/cluster/view.ts";
 import { PreflightRunner, type PreflightRunnerParts } from "../../../core/features/preflight/runner.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { onBench, type PreflightBench, SELF } from "./bench.ts";
 
 function runnerOf({ config, os, contexts }: PreflightBench, more: Partial<PreflightRunnerParts> = {}) {
@@ -29,12 +29,12 @@ Deno.test("scheduled preflights reuse their dry runs, and an operator's prefligh
     const config = { ...bench.config, preflight };
     await using runner = runnerOf(bench, { config });
     runner.start();
-    await eventually("the first preflight has ended", () => runner.state.own !== null, 30_000);
+    await until("the first preflight has ended", () => runner.state.own !== null, { withinMs: 30_000 });
     const once = dryRuns(bench);
     assert.ok(once > 0);
     // A new configuration is checked without the minimum time between two preflights.
     config.digest = "changed";
-    await eventually("the second has ended", () => runner.state.own!.run > 1, 30_000);
+    await until("the second has ended", () => runner.state.own!.run > 1, { withinMs: 30_000 });
     assert.equal(dryRuns(bench), once);
     assert.ok(runner.state.own!.findings.some(({ message }) => message === "ec2:ReplaceRoute is allowed"));
     await runner.now(false);
@@ -47,7 +47,7 @@ Deno.test("with scheduled dry runs turned off, a check of all servers waits for 
     await Deno.mkdir(config.stateDir, { mode: 0o700 });
     await using peer = runnerOf(bench, { config });
     peer.start();
-    await eventually("the first preflight has ended", () => peer.state.own !== null, 30_000);
+    await until("the first preflight has ended", () => peer.state.own !== null, { withinMs: 30_000 });
     assert.equal(dryRuns(bench), 0);
     assert.deepEqual(peer.obstacles(), []);
     await using asking = runnerOf(bench, {

@@ -4,9 +4,9 @@ import {
   EC2ServiceException,
   ReplaceRouteCommand,
 } from "@aws-sdk/client-ec2";
-import { eventually } from "../../unit/agent/helpers.ts";
 import assert from "node:assert/strict";
 import type { Sandbox } from "../../../sandbox/mod.ts";
+import { until } from "../../kit/wait.ts";
 import { answers, clientFor, withSandbox } from "./helpers.ts";
 
 const MOVE = new ReplaceRouteCommand({
@@ -51,7 +51,7 @@ Deno.test("latency delays the answer, not the effect", () =>
     const startedAt = performance.now();
     let answered = false;
     const moving = client.send(MOVE).finally(() => answered = true);
-    await eventually("it took effect", () => target(sandbox) === "eni-5a3a7902");
+    await until("it took effect", () => target(sandbox) === "eni-5a3a7902");
     assert.equal(answered, false);
     await moving;
     assert(performance.now() - startedAt >= 499);
@@ -83,11 +83,11 @@ Deno.test("late: it takes effect after the client has given up", () =>
     const fault = sandbox.faults.add({ kind: "late", ms: 500, count: 1 });
     const leave = new AbortController();
     const given = fails(client.send(MOVE, { abortSignal: leave.signal }));
-    await eventually("it has arrived", () => !sandbox.faults.list().some(({ id }) => id === fault));
+    await until("it has arrived", () => !sandbox.faults.list().some(({ id }) => id === fault));
     leave.abort();
     await given;
     assert.equal(target(sandbox), "eni-4bc00502");
-    await eventually("it takes effect", () => target(sandbox) === "eni-5a3a7902");
+    await until("it takes effect", () => target(sandbox) === "eni-5a3a7902");
   }));
 
 Deno.test("unreachable: only one server's calls fail, even on connections that were open", () =>
@@ -116,7 +116,7 @@ Deno.test("stale: reads return old data for the given time, while writes see the
     await client.send(MOVE);
     assert.equal(await read(), "eni-4bc00502");
     assert.equal(target(sandbox), "eni-5a3a7902");
-    await eventually("reads know it", async () => await read() === "eni-5a3a7902");
+    await until("reads know it", async () => await read() === "eni-5a3a7902");
   }));
 
 Deno.test("closing the sandbox ends calls that hang and drops effects that are not due", async () => {

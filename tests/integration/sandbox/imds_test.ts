@@ -1,7 +1,7 @@
 import { DescribeVpcsCommand, EC2Client } from "@aws-sdk/client-ec2";
 import assert from "node:assert/strict";
 import { type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { answers } from "./helpers.ts";
 
 const topology = vipTopology();
@@ -61,7 +61,7 @@ Deno.test("metadata: a token expires after its TTL", () =>
       ask(`${base}/latest/meta-data/mac`, { headers: { "x-aws-ec2-metadata-token": token.text } })
         .then((answer) => answer.status);
     assert.equal(await get(), 200);
-    await eventually("it has ended", async () => await get() === 401);
+    await until("it has ended", async () => await get() === 401);
   }));
 
 Deno.test("metadata: silent and unreachable", () =>
@@ -96,5 +96,5 @@ Deno.test("the role's credentials work for EC2 until they expire", () =>
     };
     assert.equal((await call(role.Token)).Vpcs?.length, 1);
     await answers("AuthFailure", call("another"));
-    await eventually("they expire", () => call(role.Token).then(() => false, ({ name }) => name === "RequestExpired"));
+    await until("they expire", () => call(role.Token).then(() => false, ({ name }) => name === "RequestExpired"));
   }, 2_000));

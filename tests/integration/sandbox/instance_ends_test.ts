@@ -2,7 +2,7 @@ import { StartInstancesCommand, StopInstancesCommand, TerminateInstancesCommand 
 import assert from "node:assert/strict";
 import type { Region, Sandbox } from "../../../sandbox/mod.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { answers, withSandbox } from "./helpers.ts";
 
 const topology = vipTopology();
@@ -92,7 +92,7 @@ Deno.test("an instance is stopped only once its backing machine is off, and runn
   const off = new Promise<void>((resolve) => release = resolve);
   await withSandbox(async (sandbox, client) => {
     await client.send(new StopInstancesCommand({ InstanceIds }));
-    await eventually("the machine is told", () => powerCalls.length > 0);
+    await until("the machine is told", () => powerCalls.length > 0);
     await new Promise((resolve) => setTimeout(resolve, 40));
     assert.deepEqual([powerCalls, instanceOf(sandbox).state], [["server1 off"], "stopping"]);
     release();

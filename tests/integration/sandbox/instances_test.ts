@@ -5,9 +5,9 @@ import {
   StartInstancesCommand,
   StopInstancesCommand,
 } from "@aws-sdk/client-ec2";
-import { eventually } from "../../unit/agent/helpers.ts";
 import assert from "node:assert/strict";
 import { vipTopology } from "../../../sandbox/mod.ts";
+import { until } from "../../kit/wait.ts";
 import { answers, withSandbox } from "./helpers.ts";
 
 const topology = vipTopology();
@@ -27,7 +27,7 @@ Deno.test("an instance stops and starts over time, and routes to it are black ho
         .find((one) => one.DestinationCidrBlock === "10.1.0.20/32")!.State;
     const reach = async (wanted: "running" | "stopped") => {
       arrive(wanted);
-      await eventually(`the instance is ${wanted}`, async () => await state() === wanted);
+      await until(`the instance is ${wanted}`, async () => await state() === wanted);
     };
     assert.deepEqual([await state(), await route()], ["running", "active"]);
     const { StoppingInstances } = await client.send(new StopInstancesCommand({ InstanceIds }));

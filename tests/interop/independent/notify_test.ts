@@ -8,8 +8,8 @@ import { createImds } from "../../../core/aws/imds_client.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { batonCommand } from "../../kit/baton.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { alert, notification } from "../../unit/notify/alerts.ts";
 import { REGION, startMoto } from "./moto.ts";
 
@@ -62,7 +62,7 @@ Deno.test({
       await using implicit = start(PYTHON, MAIL_SERVER, "implicit", caFile, key);
       await using none = start(PYTHON, MAIL_SERVER, "none", caFile, key);
       const servers = [starttls, implicit, none];
-      await eventually("they listen", () => servers.every((one) => one.lines().length > 0));
+      await until("they listen", () => servers.every((one) => one.lines().length > 0));
       const smtp = (server: typeof none, more: object) => ({
         smtp: { server: `127.0.0.1:${server.lines()[0]}`, from: "baton@example.com", to: ["a@b.c", "d@e.f"], ...more },
       });
@@ -79,7 +79,7 @@ Deno.test({
       assert.match(untrusted, /\(53 : .*(?:certificate|UNABLE_TO_VERIFY)/i);
       assert.match(plain, /STARTTLS/);
       assert.match(wrong, /535/);
-      await eventually("they have printed", () => servers.every((one) => one.lines().length > 1));
+      await until("they have printed", () => servers.every((one) => one.lines().length > 1));
       assert.deepEqual(servers.map((one) => one.lines().length), [2, 2, 2]);
       const mail = JSON.parse(starttls.lines()[1]!);
       assert.deepEqual([mail.to, mail.subject], [
@@ -143,7 +143,7 @@ Deno.test({
         const all: { labels: Record<string, string> }[] = await (await fetch(url)).json();
         return all.map(({ labels }) => `${labels.subject} ${labels.severity}`).sort();
       };
-      await eventually("it listens", () => standing().then(() => true, () => false));
+      await until("it listens", () => standing().then(() => true, () => false));
       const sender = webhookSender({ kind: "webhook", url, format: "alertmanager" }, { imds: createImds() });
       const send = (...alerts: Alert[]) => sender.send(notification(...alerts), new AbortController().signal);
       const [g, h] = [alert("g"), alert("h")];

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import mysql from "mysql2";
 import type { DatabaseOptions } from "../../../plugins/lib/database_monitor.ts";
 import { setEnv } from "../../integration/environment/variables.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { PASSWORD, type ServerFixture } from "./fixture.ts";
 
 /** A running primary with TLS and the user `checker`. */
@@ -42,7 +42,7 @@ export function mysqlTable(socketPath: string): Pick<Subject, "createTable" | "l
 export async function databaseSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
   const { type, db, login, caFile } = subject;
   const noneLeft = (): Promise<void> =>
-    eventually("no connection", async () => await subject.connections() === "0", 20_000);
+    until("no connection", async () => await subject.connections() === "0", { withinMs: 20_000 });
 
   await t.step("passing checks leave no log line and no connection", async () => {
     for (const written of [{}, { caFile }, login, { ...login, caFile, query: "SELECT 1" }]) {

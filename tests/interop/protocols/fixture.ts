@@ -13,8 +13,8 @@ import { parseOptions } from "../../../core/plugin/option_values.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
 import { batonCommand } from "../../kit/baton.ts";
 import { createBench, type TestBench } from "../../integration/conformance/bench.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 export const PASSWORD = "correct-horse";
 /** Runs a program without root, which the databases refuse. */
@@ -105,10 +105,10 @@ export class ServerFixture<Options> implements AsyncDisposable {
   }
 
   async until(outcome: string, written: Written = {}): Promise<void> {
-    await eventually(
+    await until(
       outcome,
       async () => outcomeOf(await sleep(50).then(() => this.check(written))) === outcome,
-      60_000,
+      { withinMs: 60_000 },
     );
   }
 
@@ -133,7 +133,9 @@ export class ServerFixture<Options> implements AsyncDisposable {
     }).spawn();
     const status = (): Promise<string> =>
       sleep(200).then(() => fetch(`http://127.0.0.1:${http}/api/v1/status`)).then((answer) => answer.text(), () => "");
-    await eventually(`agent ${agent.pid} logs in`, async () => (await status()).includes("answers queries"), 30_000);
+    await until(`agent ${agent.pid} logs in`, async () => (await status()).includes("answers queries"), {
+      withinMs: 30_000,
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import monitor from "../../../plugins/mysql/monitor.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./fixture.ts";
 import { databaseSteps, mysqlTable } from "./database_steps.ts";
 
@@ -126,7 +125,7 @@ Deno.test("mysql: MySQL", async (t) => {
     await db.stop();
     await db.expect("error connection-refused", quick);
     await start();
-    await eventually("no delay", async () => await delayed() === 0, 5_000);
+    await until("no delay", async () => await delayed() === 0, { withinMs: 5_000 });
     await db.expect("normal", quick);
   });
 });

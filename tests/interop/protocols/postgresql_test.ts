@@ -1,7 +1,7 @@
 /** The monitor `postgresql` against Debian's server. */
 import pg from "pg";
 import postgresql from "../../../plugins/postgresql/monitor.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { AS_NOBODY, PASSWORD, ServerFixture } from "./fixture.ts";
 import { databaseSteps } from "./database_steps.ts";
 
@@ -60,7 +60,7 @@ Deno.test("postgresql", async (t) => {
     const checked = db.expect("error silent", { ...login, query: "SELECT pg_sleep(60)" });
     const sleeper = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
     let pid = 0;
-    await eventually("the query", async () => (pid = Number(await sql(sleeper))) > 0);
+    await until("the query", async () => (pid = Number(await sql(sleeper))) > 0);
     Deno.kill(pid, "SIGSTOP");
     await checked.finally(() => Deno.kill(pid, "SIGCONT"));
   });

@@ -5,8 +5,8 @@ import { hasNoClients } from "../../../core/agent/monitors/client_traffic.ts";
 import { RECIPES, SAMPLE_ADDRESS } from "../../../core/features/setup/init/recipes.ts";
 import http from "../../../plugins/http/monitor.ts";
 import tcp from "../../../plugins/tcp/monitor.ts";
-import { eventually, freePorts } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { ServerFixture } from "./fixture.ts";
 
 const LIMIT = 8;
@@ -21,14 +21,14 @@ function checkOf(recipe: string, port: number): Record<string, unknown> {
 /** Opens idle connections until `isFull`. */
 async function fill(port: number, greeting: string, isFull: () => Promise<boolean>): Promise<Disposable> {
   using clients = new DisposableStack();
-  await eventually("the connection limit", async () => {
+  await until("the connection limit", async () => {
     for (let count = 0; count <= LIMIT; count++) {
       const client = clients.use(await Deno.connect({ hostname: "127.0.0.1", port }));
       await client.write(new TextEncoder().encode(greeting)).catch(() => {});
       await sleep(20);
     }
     return await isFull();
-  }, 30_000);
+  }, { withinMs: 30_000 });
   return clients.move();
 }
 
@@ -71,9 +71,9 @@ Deno.test("recipes: an nginx that closes every connection is full only while it 
   assert.equal(await symptom(pids), "connection-reset");
   assert.equal(await symptom([]), "overloaded", "the clients of unknown processes can't be counted");
   const client = await Deno.connect({ hostname: "127.0.0.1", port: otherPort });
-  await eventually("the client's connection", async () => await symptom(pids) === "overloaded");
+  await until("the client's connection", async () => await symptom(pids) === "overloaded");
   client.close();
-  await eventually("the client's end", async () => await symptom(pids) === "connection-reset");
+  await until("the client's end", async () => await symptom(pids) === "connection-reset");
   using _local = Deno.listen({ transport: "unix", path: `${directory}/local` });
   assert.equal(await symptom([...pids, Deno.pid]), "overloaded", "the clients of a Unix socket can't be counted");
 });
@@ -114,7 +114,7 @@ Deno.test("recipes: Samba", async () => {
   samba.start("/usr/sbin/smbd", "--foreground", "-l", directory, "-s", `${directory}/smb.conf`);
   await samba.until("normal", check);
   const pids = [Number(await Deno.readTextFile(`${directory}/smbd.pid`))];
-  await eventually("no client", () => hasNoClients(port, pids, new AbortController().signal));
+  await until("no client", () => hasNoClients(port, pids, new AbortController().signal));
   using _clients = await fill(port, "", async () => (await samba.check(check)).status !== "normal");
   await samba.expect("warning overloaded", check);
   await samba.expect("error connection-reset", { ...check, closesWhenFull: false });

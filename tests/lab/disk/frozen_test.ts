@@ -5,8 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { diskWaits } from "../../../core/os/linux/process_io.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
-import { eventually } from "../../unit/agent/helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { SlowCluster } from "./slow_cluster.ts";
 
 /** Freezes a file system until the result is disposed of, or this process dies. */
@@ -73,11 +72,11 @@ Deno.test("a writer stays in one wait until its disk is thawed", { ignore }, asy
   let wait = "";
   {
     await using _ = await freeze(args[2]!);
-    await eventually(
+    await until(
       "a lasting wait",
       async () => (wait = await waits()) !== "" && await sleep(1_000).then(waits) === wait,
-      20_000,
+      { withinMs: 20_000 },
     );
   }
-  await eventually("the end of the wait", async () => await waits() !== wait);
+  await until("the end of the wait", async () => await waits() !== wait);
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { FatalErrorHandler, type FatalErrorPorts } from "../../../core/agent/fatal_errors.ts";
-import { eventually } from "./helpers.ts";
+import { until } from "../../kit/wait.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -56,6 +56,6 @@ Deno.test("breakdown: after a second error, or if the shutdown fails, the agent 
 
   const slow = broken(() => {}, 20);
   slow.breakdown.report(new Error("one"));
-  await eventually("its end", () => slow.did.length === 2);
+  await until("its end", () => slow.did.length === 2);
   assert.match(slow.did[1]!, /^abandon: .*one.* 20 ms$/);
 });

@@ -1,7 +1,4 @@
-/**
- * Shared helpers for the agent's tests: temporary directories, free ports, and fake plugins and a fake OS that record
- * their calls.
- */
+/** Shared helpers for the agent's tests: free ports, and fake plugins and a fake OS that record their calls. */
 import type { GroupConfig, MonitorConfig, QuorumConfig, ResourceConfig } from "../../../core/config/config.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
@@ -9,18 +6,6 @@ import type { DeadMansSwitch, Os, SwitchPlan } from "../../../core/os/os.ts";
 import type { MonitorPlugin, PluginLog, ResourcePlugin, TieBreakerPlugin } from "../../../core/plugin/contract.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { sleep } from "../../kit/wait.ts";
-
-/**
- * Polls `ask` every few milliseconds until it returns true. Fails after `ms`, which is generous because the machine may
- * be busy.
- */
-export async function eventually(what: string, ask: () => boolean | Promise<boolean>, ms = 240_000): Promise<void> {
-  const untilMs = performance.now() + ms;
-  while (!await ask()) {
-    if (performance.now() > untilMs) throw new Error(`it did not happen within ${ms} ms: ${what}`);
-    await sleep(5);
-  }
-}
 
 /** Ports of the loopback address that were free a moment ago, for UDP and for TCP. */
 export function freePorts(count: number): number[] {

@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { KeyRing, watchKeys } from "../../../core/agent/keys/key_ring.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { eventually, heartbeatOf } from "./helpers.ts";
+import { heartbeatOf } from "./helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 
 const [OLD, NEW, THIRD] = ["old", "new", "third"].map((word) => new TextEncoder().encode(word.repeat(20))) as [
   Uint8Array,
@@ -83,12 +84,12 @@ Deno.test("a changed key file is loaded; an unusable one is reported once, and c
     const watching = watchKeys(ring, (reasons) => void reported.push(...reasons), stop.signal, 5);
     try {
       await write(`${two}\n${one}\n`);
-      await eventually("both", () => ring.accepted.length === 2);
+      await until("both", () => ring.accepted.length === 2);
       assert.deepEqual(ring.accepted[0], new TextEncoder().encode(two));
       for (const bad of ["short", `${two}\n${one}\n${newKey()}`]) {
         const before = reported.length;
         await write(bad);
-        await eventually("a warning", () => reported.length > before);
+        await until("a warning", () => reported.length > before);
         assert.equal(reported.at(-1)!.kind, "key-unusable");
         assert.equal(ring.accepted.length, 2);
         const heartbeatWith = reported.length;
@@ -96,7 +97,7 @@ Deno.test("a changed key file is loaded; an unusable one is reported once, and c
         assert.equal(reported.length, heartbeatWith, "it is told once, however often it is looked at");
       }
       await write(two);
-      await eventually("the new one alone", () => ring.view.accepted === 1);
+      await until("the new one alone", () => ring.view.accepted === 1);
       assert.ok(
         !reported.some((reason) => [one, two].some((key) => JSON.stringify(reason).includes(key))),
         "no key is told",

@@ -1,10 +1,10 @@
 /** Tests the work that runs concurrently with a group's start and stop to shorten a failover. */
 import assert from "node:assert/strict";
-import { delay, until } from "../../../core/base/deadline.ts";
+import { delay, until as unlessAborted } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
 import { down, selfFencing, up, withOrders } from "./group_orders_bench.ts";
-import { eventually, FakeOs, resource } from "./helpers.ts";
-import { sleep } from "../../kit/wait.ts";
+import { FakeOs, resource } from "./helpers.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
 const told = (answers) =>
@@ -15,7 +15,7 @@ const untilAborted = (actions, name) => (signal) =>
 Deno.test("preactivation: it runs once, concurrently with the start, and its result is used by one start only", async () => {
   const actions = [];
   const resources = [
-    resource("app", { activate: () => eventually("it has begun", () => actions.length > 0) }, LONG),
+    resource("app", { activate: () => until("it has begun", () => actions.length > 0) }, LONG),
     resource("ip", {
       preactivate: () => Promise.resolve(actions.push("preactivate") > 0),
       activate: async ({ preactivated }) => void actions.push(await preactivated),
@@ -52,7 +52,7 @@ Deno.test("preactivation: after a failed start, the release waits for a change i
   let calls;
   const preactivate = async ({ signal }) => {
     const succeeded = calls.sent("g");
-    await until(answer.promise, signal);
+    await unlessAborted(answer.promise, signal);
     succeeded();
     actions.push("the route is changed");
     return true;
@@ -65,7 +65,7 @@ Deno.test("preactivation: after a failed start, the release waits for a change i
     calls = bench.cloudCalls;
     await bench.order({ ...up("app"), preactivates: ["ip"] });
     const stop = bench.order(down("app"));
-    await eventually("the service is down", () => actions.length > 0);
+    await until("the service is down", () => actions.length > 0);
     await sleep(50);
     assert.deepEqual(told(bench.answers), [["activated", "app", "no"]]);
     answer.resolve();
@@ -99,7 +99,7 @@ function whileUnfinished(work, mayExtendStart = undefined) {
     resource("app", {
       activate({ listening, signal }) {
         listening.notify();
-        return until(job.promise, signal).finally(() => actions.push("the job ends"));
+        return unlessAborted(job.promise, signal).finally(() => actions.push("the job ends"));
       },
     }, LONG),
     resource("ip", { deactivate: () => Promise.resolve(void actions.push("down ip")) }, LONG),
@@ -108,7 +108,7 @@ function whileUnfinished(work, mayExtendStart = undefined) {
     resources,
     async (bench) => {
       const start = bench.order(up("app"));
-      await eventually("the service listens", () => bench.answers.length > 0);
+      await until("the service listens", () => bench.answers.length > 0);
       await bench.order(up("ip"));
       assert.deepEqual(told(bench.answers.splice(0)), [["activated", "app", true], ["activated", "ip", undefined]]);
       await work({ ...bench, said: actions, job, start });

@@ -6,8 +6,9 @@ import assert from "node:assert/strict";
 import { CloudCalls } from "../../../core/agent/contexts.ts";
 import type { GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
+import { until } from "../../kit/wait.ts";
 import { down, recording, up, withOrders } from "./group_orders_bench.ts";
-import { eventually, FakeOs, resource } from "./helpers.ts";
+import { FakeOs, resource } from "./helpers.ts";
 
 const PACKET = { from: "10.0.0.1", host: "10.0.0.2", port: 7710, bytes: "AA==" };
 const EXTRAS: GroupOrdersExtras = {
@@ -79,7 +80,7 @@ Deno.test("after a change of the key or the epoch the switch gets a new release"
     async ({ order, orders }) => {
       await order(up("ip"));
       bytes = "BB==";
-      await eventually("it has it", () => (orders.updateSwitch(), os.calls.length > 2));
+      await until("it has it", () => (orders.updateSwitch(), os.calls.length > 2));
       assert.match(os.calls.join(), /^arm,settled,reseal \S*"BB=="\S*$/);
     },
     os,
@@ -90,7 +91,7 @@ Deno.test("after a change of the key or the epoch the switch gets a new release"
 Deno.test("an unanswered change counts as pending for the detection time", async () => {
   const [calls, sentMs] = [new CloudCalls(30), performance.now()];
   calls.sent("g");
-  await eventually("it is over", () => calls.isQuiet("g"));
+  await until("it is over", () => calls.isQuiet("g"));
   assert.ok(performance.now() - sentMs >= 30);
 });
 

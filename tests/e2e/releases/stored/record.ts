@@ -18,8 +18,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Etcd } from "../../../interop/independent/etcd.ts";
 import { run } from "../../../kit/commands.ts";
-import { eventually, freePorts } from "../../../unit/agent/helpers.ts";
+import { freePorts } from "../../../unit/agent/helpers.ts";
 import { inDirectory } from "../../../kit/directory.ts";
+import { until } from "../../../kit/wait.ts";
 import { executableOf, FOURTH, isSince, PREVIEW, type Release, RELEASES, THIRD, unpack } from "../releases.ts";
 
 const HERE = fileURLToPath(new URL(".", import.meta.url));
@@ -85,7 +86,7 @@ class Server {
   /** Repeats a command until the agent accepts it. */
   async ask(...words: string[]): Promise<void> {
     const where = ["-c", "cluster.yaml", "--url", `http://127.0.0.1:${this.port}`];
-    await eventually(words.join(" "), async () => (await this.command(...words, ...where)).success, WAIT_MS);
+    await until(words.join(" "), async () => (await this.command(...words, ...where)).success, { withinMs: WAIT_MS });
   }
 
   command(...words: string[]): Promise<Deno.CommandOutput> {
@@ -97,7 +98,7 @@ class Server {
   /** Waits until a file of the state directory has this content. */
   stores(name: string, pattern: RegExp): Promise<void> {
     const text = () => Deno.readTextFile(join(this.home, "state", name)).catch(() => "");
-    return eventually(`${name} has ${pattern}`, async () => pattern.test(await text()), WAIT_MS);
+    return until(`${name} has ${pattern}`, async () => pattern.test(await text()), { withinMs: WAIT_MS });
   }
 
   signal(signal: Deno.Signal): void {

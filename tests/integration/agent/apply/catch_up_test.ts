@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { warning } from "../../../../core/cluster/reasons.ts";
-import { eventually } from "../../../unit/agent/helpers.ts";
-import { sleep } from "../../../kit/wait.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 
 Deno.test("a server that learns of a newer configuration fetches it, and journals that", () =>
@@ -16,7 +15,7 @@ Deno.test("a server that learns of a newer configuration fetches it, and journal
     three!.applying.peerConfigs.receive("server1", one!.applying.heartbeatConfig);
     three!.applying.poll();
     try {
-      await eventually("the newer file", () => three!.journal.length > 0);
+      await until("the newer file", () => three!.journal.length > 0);
     } finally {
       await three!.applying.close();
     }
@@ -32,7 +31,7 @@ async function missed([one, , three]: ApplyServer[], meanwhile: () => unknown): 
   await meanwhile();
   three!.applying.peerConfigs.receive("server1", one!.applying.heartbeatConfig);
   three!.applying.poll();
-  await eventually("a line in the journal", () => three!.journal.length > 0).finally(() => three!.applying.close());
+  await until("a line in the journal", () => three!.journal.length > 0).finally(() => three!.applying.close());
 }
 
 Deno.test("a server fetches a peer's committed configuration, and not the peer's edited cluster.yaml", () =>

@@ -1,6 +1,6 @@
 /** A server commits to its first configuration as soon as it sees a quorum. */
 import assert from "node:assert/strict";
-import { eventually } from "../../../unit/agent/helpers.ts";
+import { until } from "../../../kit/wait.ts";
 import { fileWith, withServers } from "./servers.ts";
 
 const turn = () => new Promise((resolve) => setTimeout(resolve));
@@ -16,7 +16,7 @@ Deno.test("first configuration: the step that gains quorum stores it, even right
     try {
       applying.poll();
       // Without quorum, the periodic check ends by reporting the edited file.
-      await eventually("the check has ended", () => applying.view.waits !== null);
+      await until("the check has ended", () => applying.view.waits !== null);
       assert.equal(await store.committed(), undefined);
       assert.equal((await store.provisional())?.text, fileWith(1));
       server.lacksQuorum = false;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { NO_REVISION } from "../../../../core/cluster/reconfiguration/revision.ts";
-import { eventually } from "../../../unit/agent/helpers.ts";
+import { until } from "../../../kit/wait.ts";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../kit/wording.ts";
@@ -79,7 +79,7 @@ Deno.test("a server that has missed the commit fetches the configuration from an
     await three.restart();
     three.applying.peerConfigs.receive("server2", two.applying.heartbeatConfig);
     three.applying.poll();
-    await eventually("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
+    await until("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));
   }));
 
@@ -138,9 +138,9 @@ Deno.test("a server that has already committed an undo is not reported as its ob
     const { applying } = two;
     const rollback = () => applying.view.waits?.rollback?.kind;
     for (const peer of ["server1", "server3"]) applying.receive(peer, applying.heartbeatConfig);
-    await eventually("the undo has begun", () => (applying.poll(), rollback() === "begun"));
+    await until("the undo has begun", () => (applying.poll(), rollback() === "begun"));
     applying.receive("server1", { ...applying.heartbeatConfig, generation: 2, watch: undefined });
-    await eventually("the heartbeat has had its effect", () => (applying.poll(), rollback() !== "begun"));
+    await until("the heartbeat has had its effect", () => (applying.poll(), rollback() !== "begun"));
     assert.equal(rollback(), undefined);
   }));
 
@@ -158,7 +158,7 @@ async function readsItsStamp(server: ApplyServer): Promise<void> {
   await server.restart();
   server.revisions.observeStamp({ generation: 1, changed: 1, servers, asked: servers });
   server.applying.poll();
-  await eventually("the commit", () => server.journal.length > 0).finally(() => server.applying.close());
+  await until("the commit", () => server.journal.length > 0).finally(() => server.applying.close());
   assert.equal(await Deno.readTextFile(server.path), fileWith(2));
 }
 

@@ -6,9 +6,8 @@ import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
-import { eventually } from "../../../unit/agent/helpers.ts";
 import { inDirectory } from "../../../kit/directory.ts";
-import { sleep } from "../../../kit/wait.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 import { read } from "../../../unit/config/fakes.ts";
 import { fileWith } from "./servers.ts";
 import { wordingOf } from "../../../kit/wording.ts";
@@ -84,7 +83,7 @@ async function rejecting(
 
 Deno.test("rollback: all servers get the previous configuration unchanged, with the failing server and the reason", () =>
   rejecting(async ({ asked }) => {
-    await eventually("all are asked", () => asked.length > 0);
+    await until("all are asked", () => asked.length > 0);
     assert.deepEqual(asked[0], {
       text: BEFORE,
       dropIns: {},
@@ -98,16 +97,16 @@ Deno.test("rollback: all servers get the previous configuration unchanged, with 
 
 Deno.test("rollback: waits for an unreachable server that has the new configuration, and reports that", (t) =>
   rejecting(async ({ applying, asked, makeReachable }) => {
-    await eventually("that it waits", () => applying.view.waits !== null);
+    await until("that it waits", () => applying.view.waits !== null);
     await wording(t, applying.view.waits!.text);
     assert.deepEqual(asked, []);
     makeReachable();
-    await eventually("all are asked", () => asked.length > 0);
+    await until("all are asked", () => asked.length > 0);
   }, { silent: "server2" }));
 
 Deno.test("rollback: a refusal is reported once, and not retried immediately", () =>
   rejecting(async ({ applying, asked, notes }) => {
-    await eventually(
+    await until(
       "that it has failed",
       () => applying.view.waits?.text.includes("not now") === true,
     );

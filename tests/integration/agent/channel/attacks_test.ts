@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { handler } from "../../../../core/agent/channel/rpc.ts";
-import { eventually } from "../../../unit/agent/helpers.ts";
+import { until } from "../../../kit/wait.ts";
 import { at, echo, echoing, overRelay, pair, type Relay, sendRaw, soon } from "./helpers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../kit/wording.ts";
@@ -168,6 +168,6 @@ Deno.test("channel: garbage gets no response, an unauthenticated request gets on
 Deno.test("channel: a connection from an address that is not a server's is not read, and is reported", () =>
   pair([echoing], async (_one, _two, to, refused) => {
     assert.equal(await sendRaw(to, new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n")), "");
-    await eventually("it is reported", () => refused.length > 0);
+    await until("it is reported", () => refused.length > 0);
     assert.deepEqual(refused[0], { kind: "traffic-refused", what: "connection", why: { kind: "no-peer-address" } });
   }, { two: { peers: new Map([["server1", [{ ...at(1), host: "192.0.2.1" }]]]) } }));
