@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { suiteOf, SUITES } from "../kit/suites.ts";
 import { inDirectory } from "../kit/directory.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -18,7 +19,7 @@ async function bash(script: string, args: string[] = [], cwd = ROOT) {
 }
 
 async function placesOf(files: string[]) {
-  return (await bash('. .ci/places.sh; for file; do place_of "$file"; done', files)).lines;
+  return (await bash('. .ci/places.sh; for file; do place_of "$file" || echo none; done', files)).lines;
 }
 
 async function listed(script: string, cwd = ROOT) {
@@ -27,13 +28,20 @@ async function listed(script: string, cwd = ROOT) {
   return lines.map((line) => line.split(" ")[0]!);
 }
 
-Deno.test("ci: every test file runs in the gate or in a lab, even one in a new directory", async () => {
+Deno.test("ci: every test file runs in the gate or in the lab of its suite", async () => {
   const parts = [...read(".ci/run").matchAll(/ files (gate-[a-z]+) /g)].map(([, place]) => place);
   const known = ["gate-quick", "gate-releases", ...parts, ...await listed(".ci/labs --list")];
-  const places = await placesOf([...FILES, "tests/new/a_test.ts", "tests/a_test.ts"]);
-  assert.equal(places.length, FILES.length + 2);
-  assert.deepEqual(places.filter((place) => !known.includes(place)), []);
-  assert.deepEqual(places.slice(-2), ["other", "other"]);
+  const places = await placesOf(FILES);
+  const isPlaced = (file, place) => known.includes(place) && (place.startsWith("gate-") || place === suiteOf(file));
+  assert.deepEqual(FILES.filter((file, at) => !isPlaced(file, places[at])), [], "add these to .ci/places.sh");
+  assert.deepEqual(await placesOf(["tests/new/a_test.ts", "tests/lab/kernel/lab/a_test.ts"]), ["none", "none"]);
+});
+
+Deno.test("ci: labs and searches have the names of suites, and tests/README.md describes each suite", async () => {
+  const names = [...await listed(".ci/labs --list"), ...await listed(".ci/search --list")];
+  assert.deepEqual(names.filter((name) => !(name in SUITES)), ["sandbox/demo"]);
+  assert.deepEqual(FILES.filter((file) => suiteOf(file) === undefined), []);
+  assert.deepEqual(Object.keys(SUITES).filter((path) => !read("tests/README.md").includes(`\`${path}\``)), []);
 });
 
 Deno.test("ci: no test of the gate measures real time", async () => {
@@ -85,16 +93,17 @@ Deno.test("ci: the fixed cases cost at most 15 minutes for each area, and 45 min
   assert.ok(totalS <= TOTAL_LIMIT_S, `${totalS} s`);
 });
 
-Deno.test("ci: each fixed case has an area, and names a lab, a task or test files that exist", async () => {
+Deno.test("ci: each fixed case has an area, and names a lab, and a program or test files that exist", async () => {
   const [cases, labs] = [await fixedCases(), await listed(".ci/labs --list")];
-  const { tasks } = JSON.parse(read("deno.json"));
   assert.deepEqual(cases.map(({ name }) => name).sort(), [...new Set([...(await areas()).values()].flat())].sort());
   for (const { name, costS, lab, command, args } of cases) {
     assert.ok(costS > 0 && labs.includes(lab) && args.length > 0, name);
     if (command === "test_files") {
       assert.deepEqual(args.filter((file) => !FILES.includes(file)), []);
       assert.deepEqual(await placesOf(args), args.map(() => lab), name);
-    } else if (command !== "namespaces") assert.ok(["simulation", "task"].includes(command) && args[0] in tasks, name);
+    } else if (command !== "simulation") {
+      assert.ok(["exploration", "namespaces", "program"].includes(command) && SUITES[lab].jobs === undefined, name);
+    }
   }
 });
 
@@ -123,8 +132,8 @@ Deno.test("ci: changed test files stay within the limits, and those that don't f
   const cases = await fixedCases();
   const allAreas = 'for one in "${cases[@]}"; do selected_by[$one]=all; done';
   for (
-    const [labs, before, limitS] of [["systemd", "", AREA_LIMIT_S], [
-      "{kernel,systemd,typos,sim}",
+    const [labs, before, limitS] of [["lab/systemd", "", AREA_LIMIT_S], [
+      "{lab/kernel,lab/systemd,lab/typos,sim}",
       allAreas,
       TOTAL_LIMIT_S,
     ]]
@@ -169,9 +178,29 @@ Deno.test("ci: --touched goes on after a failed case, prints real and declared t
   }));
 
 Deno.test("ci: a lab or a commit that does not exist is named, and nothing runs", async () => {
-  for (const args of ["--list demo no-such", "--list --touched no-such"]) {
+  for (const args of ["--list sandbox/demo no-such", "--list --touched no-such"]) {
     const { code, lines, err } = await bash(`.ci/labs ${args}`);
     assert.deepEqual([code, lines], [2, []]);
     assert.match(err, /"no-such"/);
   }
 });
+
+Deno.test("ci: a search draws a new seed, and prints how to replay a failure", () =>
+  inDirectory(async (directory) => {
+    const fakes = `begin() { scratch=$(mktemp -d -p .); }; deno() { [[ $* != *--aws* ]]; }`;
+    await bash(`cp -r "${ROOT}.ci" . && echo "$1" >>.ci/lanes.sh`, [fakes], directory);
+    const [first, second] = [
+      await bash(".ci/search tests/sim", [], directory),
+      await bash(".ci/search tests/sim", [], directory),
+    ];
+    assert.notEqual(first.lines[0], second.lines[0]);
+    const { code, lines } = await bash(".ci/search tests/sim 77", [], directory);
+    assert.deepEqual([code, lines.at(-1)], [1, "10 passed, 1 failed"]);
+    assert.match(
+      lines.join("\n"),
+      /^Repeat this search: deno task sim --aws --first 77 .*\nReplay .* --aws --trace SEED/m,
+    );
+    for (const wrong of ["tests/none", "tests/sim 0"]) {
+      assert.equal((await bash(`.ci/search ${wrong}`, [], directory)).code, 2);
+    }
+  }));

@@ -37,8 +37,10 @@ function commandFor(path: string, suite: string): string[] {
       suiteOf(file) === suite
     );
   if (files.length === 0) refuse(`"${path}" has no test file`);
+  // The short report hides what a test prints.
+  const reporter = isFile || Deno.args.some((one) => one.startsWith("--reporter")) ? [] : ["--reporter=dot"];
   const parallel = (SUITES[suite]!.jobs ?? 1) > 1 ? ["--parallel"] : [];
-  return ["test", "-A", "--no-check", "--reporter=dot", ...parallel, ...files.sort()];
+  return ["test", "-A", "--no-check", ...reporter, ...parallel, ...files.sort()];
 }
 
 const [typed, ...options] = Deno.args;
