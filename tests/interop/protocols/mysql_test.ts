@@ -8,7 +8,10 @@ import { databaseSteps, mysqlTable } from "./database_steps.ts";
 
 Deno.test("mysql: MySQL", async (t) => {
   const bin = Deno.env.get("BATON_TEST_MYSQL");
-  assert.ok(bin, "set BATON_TEST_MYSQL to the directory with MySQL's mysqld and mysql, or run `.ci/labs protocols`");
+  assert.ok(
+    bin,
+    "set BATON_TEST_MYSQL to the directory with MySQL's mysqld and mysql, or run `.ci/labs tests/interop/protocols`",
+  );
   await using db = await ServerFixture.create(monitor);
   const { directory, port } = db;
   const caFile = await db.certificate();

@@ -17,7 +17,10 @@ const RIGHTS = /^user baton on >PASSWORD (.*)$/m.exec(
 function programOf(flavor: Flavor): string {
   if (flavor === "redis") return "redis-server";
   const bin = Deno.env.get("BATON_TEST_VALKEY");
-  assert.ok(bin, "set BATON_TEST_VALKEY to the directory with valkey-server, or run `.ci/labs protocols`");
+  assert.ok(
+    bin,
+    "set BATON_TEST_VALKEY to the directory with valkey-server, or run `.ci/labs tests/interop/protocols`",
+  );
   return join(bin, "valkey-server");
 }
 
