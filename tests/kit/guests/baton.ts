@@ -1,12 +1,14 @@
 /**
- * Installs Baton on a guest (a lab's container or virtual machine) as docs/setup.md says: the executable, a
+ * Installs Baton on a guest (a lab's container or virtual machine) as docs/setup.md says: the program, a
  * `cluster.yaml`, the key, and the unchanged systemd unit.
  *
  * @module
  */
 import { fileURLToPath } from "node:url";
+import type { Container } from "./container.ts";
 import type { Guest } from "./guest.ts";
 import type { Guests } from "./guests.ts";
+import { bringBaton } from "./tested.ts";
 
 const UNIT = fileURLToPath(new URL("../../../examples/baton.service", import.meta.url));
 /** The same for all guests of a run. */
@@ -23,17 +25,18 @@ export function clusterFile(guests: readonly Guest[], rest: string, detection = 
 
 /** Installs Baton on a guest. Nothing runs yet. */
 export async function install(guests: Guests, guest: Guest, yaml: string): Promise<void> {
-  const executable = Deno.env.get("BATON_EXECUTABLE");
-  if (executable === undefined) {
-    throw new Error("BATON_EXECUTABLE names no executable; the lab's task builds it");
-  }
-  await guests.bring(executable, "baton-executable");
+  await bringBaton(guests, "baton-executable");
   await guest.run("ln -sf /host/baton-executable /usr/local/bin/baton");
   await guest.write("/etc/baton/baton.key", KEY, "600");
   await guest.write("/etc/baton/cluster.yaml", yaml);
   await guest.write("/etc/systemd/system/baton.service", await Deno.readTextFile(UNIT));
   // Some tests cut the guest's power without warning.
   await guest.sync();
+}
+
+/** Sends a signal to the agent, if one runs. */
+export function signalAgent(guest: Container, signal: Deno.Signal): Promise<void> {
+  return guest.signal("baton", " run -c /etc/baton/", signal);
 }
 
 /** A unit that does nothing but run, as the service of a group. */

@@ -8,6 +8,7 @@ import process from "node:process";
 import { createInterface } from "node:readline/promises";
 import type { Guests } from "./guests.ts";
 import type { Link } from "./network.ts";
+import { bringBaton } from "./tested.ts";
 
 const HELP = `N COMMAND     runs a command of bash in guest N
 on N, off N   switches a guest on, pulls its power
@@ -17,10 +18,9 @@ end           ends the guests`;
 
 /** Executes the commands that it reads on the guests, until `end`. */
 export async function consoleOfGuests(guests: Guests): Promise<void> {
-  const executable = Deno.env.get("BATON_EXECUTABLE");
-  if (executable !== undefined) await guests.bring(executable, "baton");
+  await bringBaton(guests, "baton");
   console.log(
-    `${guests.all.length} guests are up; /host is ${guests.directory}, with the executable of Baton.\n${HELP}`,
+    `${guests.all.length} guests are up; /host is ${guests.directory}, with the program baton.\n${HELP}`,
   );
   const lines = createInterface({ input: process.stdin });
   for await (const line of lines) {

@@ -42,7 +42,7 @@ export async function containerImage(release: Release = RELEASE): Promise<string
 }
 
 /** Gives the files at and below `path` to the containers' accounts with the same numbers. */
-export function shiftOwners(path: string): void {
+function shiftOwners(path: string): void {
   const stat = lstatSync(path);
   // A file with several links is reached several times.
   if (stat.uid >= FIRST_ID) return;

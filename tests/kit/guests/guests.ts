@@ -4,12 +4,16 @@
  *
  * @module
  */
+import { run } from "../commands.ts";
 import type { Tools } from "../tools.ts";
 import type { Guest } from "./guest.ts";
 import { GuestNetwork, type Ports } from "./network.ts";
 
 /** The programs that all guests need on this machine. */
 export const GUEST_TOOLS: Tools = { ip: "iproute2", nft: "nftables", mmdebstrap: "mmdebstrap" };
+
+/** The timeout for copying a runtime of 100 MB on a busy machine. */
+const COPY_MS = 120_000;
 
 /** Guests that run. */
 export class Guests<Kind extends Guest = Guest> {
@@ -49,14 +53,23 @@ export class Guests<Kind extends Guest = Guest> {
     return this.all[number - 1]!;
   }
 
-  /** Copies a file of this machine to `/host/NAME`, once. It belongs to the guests' root. */
-  async bring(path: string, name: string): Promise<void> {
-    const copy = async () => {
-      const { uid, gid } = await Deno.stat(this.directory);
-      await Deno.copyFile(path, `${this.directory}/${name}`);
-      await Deno.chown(`${this.directory}/${name}`, uid, gid);
+  /** Copies a file or directory of this machine to `/host/NAME`, once. It belongs to the guests' root. */
+  bring(path: string, name: string): Promise<void> {
+    return this.#once(name, (target) => run(["cp", "--recursive", "--dereference", path, target], undefined, COPY_MS));
+  }
+
+  /** Writes the program `/host/NAME`, once. */
+  bringScript(text: string, name: string): Promise<void> {
+    return this.#once(name, (target) => Deno.writeTextFile(target, text, { mode: 0o755 }));
+  }
+
+  async #once(name: string, create: (target: string) => Promise<unknown>): Promise<void> {
+    const place = async () => {
+      const [target, { uid, gid }] = [`${this.directory}/${name}`, await Deno.stat(this.directory)];
+      await create(target);
+      await run(["chown", "--recursive", `${uid}:${gid}`, target]);
     };
-    if (!this.#brought.has(name)) this.#brought.set(name, copy());
+    if (!this.#brought.has(name)) this.#brought.set(name, place());
     await this.#brought.get(name);
   }
 

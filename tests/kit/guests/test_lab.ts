@@ -1,12 +1,12 @@
 /**
- * The task of a lab whose tests run guests. It installs what they need, builds the executable, and runs each test file
+ * The task of a lab whose tests run guests. It installs what they need, builds Baton, and runs each test file
  * in a network namespace of its own. With `--guests` it opens the console instead.
  *
  * @module
  */
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildExecutable } from "../../e2e/build/executable.ts";
+import { inDirectory } from "../directory.ts";
 import { runTestFiles } from "../test_counts.ts";
 import { whyUnsupported } from "../tools.ts";
 import { consoleOfGuests } from "./console.ts";
@@ -14,6 +14,7 @@ import type { Guests } from "./guests.ts";
 import { JOB } from "./kernel.ts";
 import { inNamespace } from "./namespace.ts";
 import { bundlePrograms, VARIABLE } from "./programs.ts";
+import { batonToTest, type Distribution } from "./tested.ts";
 
 const SERVICE_CALLS = fileURLToPath(new URL("programs/service_calls.ts", import.meta.url));
 
@@ -23,6 +24,7 @@ export const LAB_OPTIONS = {
   except: { type: "string" },
   jobs: { type: "string", default: "2" },
   guests: { type: "string" },
+  executable: { type: "string" },
   inside: { type: "boolean", default: false },
 } as const;
 
@@ -31,10 +33,13 @@ export const OPTIONS_HELP = `  --only TEXT    only test files with this text in 
   --except TEXT  not those with this text
   --jobs N       how many test files run at once; default 2
   --guests N     run no tests: start N guests (1 to 3) and read commands for
-                 them from the standard input`;
+                 them from the standard input
+  --executable FILE
+                 test this executable instead`;
 
 /** The end of every such task's help. */
-export const CLOSING_HELP = `BATON_EXECUTABLE names the executable to test; without it one is built.
+export const CLOSING_HELP = `By default, tests run the npm package on the official runtime. Those that need a
+kernel or the single file run BATON_EXECUTABLE, or else a trial build.
 
 Exit status: 0 all passed, 1 not all, 2 usage error.`;
 
@@ -43,6 +48,7 @@ interface Options {
   except?: string;
   jobs: string;
   guests?: string;
+  executable?: string;
   inside: boolean;
 }
 
@@ -56,6 +62,8 @@ export interface TestLab {
   kinds: Readonly<Record<string, Record<string, string>>>;
   /** The source files of the lab's own programs for guests. */
   programs?: readonly string[];
+  /** Returns the distribution that a test file needs, if only one will do. The console has the empty name. */
+  needs(file: string): Distribution | undefined;
   /** Installs the tools and builds the images. */
   prepare(): Promise<void>;
   /** Starts the guests of the console. */
@@ -79,29 +87,38 @@ export async function runLab(lab: TestLab, options: Options): Promise<number> {
   const files = testFiles(lab, options);
   if (files.length === 0) return refuse("--only and --except leave no test file");
   await lab.prepare();
-  const built = await buildExecutable();
-  const programs = await Deno.makeTempDir({ prefix: "baton-programs-" });
-  try {
+  await using parts = new AsyncDisposableStack();
+  // A build beside running tests would disturb them.
+  const tested = new Map<Distribution, string>();
+  const distributionOf = (file: string) => lab.needs(file) ?? (options.executable ? "executable" : "package");
+  for (const distribution of new Set((count === undefined ? files : [""]).map(distributionOf))) {
+    const given = distribution === "executable" ? options.executable : undefined;
+    tested.set(distribution, await batonToTest(given, distribution, parts));
+  }
+  return await inDirectory(async (programs) => {
     await bundlePrograms([SERVICE_CALLS, ...lab.programs ?? []], programs);
-    const env = { BATON_EXECUTABLE: built.path, [VARIABLE]: programs, NO_COLOR: "1" };
+    const envOf = (file: string) => ({
+      BATON_EXECUTABLE: tested.get(distributionOf(file))!,
+      [VARIABLE]: programs,
+      NO_COLOR: "1",
+    });
     if (count !== undefined) {
       const args = ["run", "-A", "-q", lab.main, "--inside", ...Deno.args];
-      return (await inNamespace(args, { ...env, ...Object.values(lab.kinds)[0] }, "inherit")).code;
+      return (await inNamespace(args, { ...envOf(""), ...Object.values(lab.kinds)[0] }, "inherit")).code;
     }
     const runs = new Map<string, { file: string; variables: Record<string, string> }>(
       files.flatMap((file) =>
-        Object.entries(lab.kinds).map(([kind, variables]) => [`${file} on ${kind}`, { file, variables }] as const)
+        Object.entries(lab.kinds).map(([kind, variables]) =>
+          [`${file} on ${kind} (${distributionOf(file)})`, { file, variables }] as const
+        )
       ),
     );
     return await runTestFiles([...runs.keys()], jobs, (name, job) => {
       const { file, variables } = runs.get(name)!;
       const args = ["test", "-A", "--no-check", join(dirname(lab.main), file)];
-      return inNamespace(args, { ...env, ...variables, [JOB]: String(job) }, "piped");
+      return inNamespace(args, { ...envOf(file), ...variables, [JOB]: String(job) }, "piped");
     });
-  } finally {
-    await Deno.remove(programs, { recursive: true });
-    await built.remove();
-  }
+  });
 }
 
 /** Prints a usage error, and returns its exit status. */

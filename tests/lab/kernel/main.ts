@@ -24,6 +24,7 @@ Deno.exit(
   await runLab({
     main: fileURLToPath(import.meta.url),
     longest: ["mirror", "power", "watchdog"],
+    needs: () => "executable",
     kinds: { "user-mode Linux": {} },
     programs: [fileURLToPath(new URL("programs/state_writer.ts", import.meta.url))],
     async prepare() {

@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { run } from "../../kit/commands.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { programs } from "../../kit/guests/programs.ts";
 import { startKernels } from "../../kit/guests/kernel.ts";
 import { numberOf, savedState, WRITER } from "./lab/saved_state.ts";
@@ -52,32 +53,31 @@ async function contentOf(directory: string): Promise<string> {
   return hash.digest("hex");
 }
 
-Deno.test("power loss: after every prefix of the writes, the state is the latest acknowledged one or the next", async () => {
-  const { disk, log } = await written();
-  const scratch = await Deno.makeTempDir();
-  const known = new Map<string, { number: number; remembers: boolean }>();
-  let confirmed = 0;
-  let checks = 0;
-  const look = async (now: Uint8Array) => {
-    checks += 1;
-    const directory = await stateOn(now, scratch);
-    const content = await contentOf(directory);
-    if (!known.has(content)) {
-      const file = await StateFile.open(directory, WRITER);
-      const { state, remembers } = await file.load();
-      await file.close();
-      const number = numberOf(state);
-      if (number > 0) assert.deepEqual(state, savedState(number));
-      known.set(content, { number, remembers });
-    }
-    await Deno.remove(join(directory, ".."), { recursive: true });
-    const { number, remembers } = known.get(content)!;
-    const description = `write ${checks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
-    assert.ok(number === confirmed || number === confirmed + 1, description);
-    // Before the first state was acknowledged there may be none, and the agent has to know that.
-    assert.equal(remembers, number > 0, description);
-  };
-  try {
+Deno.test("power loss: after every prefix of the writes, the state is the latest acknowledged one or the next", () =>
+  inDirectory(async (scratch) => {
+    const { disk, log } = await written();
+    const known = new Map<string, { number: number; remembers: boolean }>();
+    let confirmed = 0;
+    let checks = 0;
+    const look = async (now: Uint8Array) => {
+      checks += 1;
+      const directory = await stateOn(now, scratch);
+      const content = await contentOf(directory);
+      if (!known.has(content)) {
+        const file = await StateFile.open(directory, WRITER);
+        const { state, remembers } = await file.load();
+        await file.close();
+        const number = numberOf(state);
+        if (number > 0) assert.deepEqual(state, savedState(number));
+        known.set(content, { number, remembers });
+      }
+      await Deno.remove(join(directory, ".."), { recursive: true });
+      const { number, remembers } = known.get(content)!;
+      const description = `write ${checks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
+      assert.ok(number === confirmed || number === confirmed + 1, description);
+      // Before the first state was acknowledged there may be none, and the agent has to know that.
+      assert.equal(remembers, number > 0, description);
+    };
     for (const entry of log) {
       if ("mark" in entry) {
         // The log has marks of its own.
@@ -92,7 +92,4 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
     }
     assert.equal(confirmed, FIRST + SECOND);
     console.log(`figure: ${checks} losses of power, ${known.size} different folders`);
-  } finally {
-    await Deno.remove(scratch, { recursive: true });
-  }
-});
+  }));

@@ -26,7 +26,7 @@ client waits. A change of the address takes effect after 2 s, and nginx takes
 2 s to start. Needs what tests/lab/services needs.
 
   --type TYPE        aws-vip (default) or aws-eip
-  --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build
+  --executable FILE  Baton; default: the npm package on the official runtime
   --before FILE      also measure this earlier executable
 
 Exit status: 0 measured, 1 not measured, 2 usage error.`;

@@ -3,7 +3,7 @@ import { cpus } from "node:os";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { run } from "../../kit/commands.ts";
 import { inLanes } from "../../kit/lanes.ts";
-import { judge, nameOf, type Result } from "../services/judge.ts";
+import { backEndOf, judge, nameOf, type Result } from "../services/judge.ts";
 import { chosen, executableOf, logDirectory, needRoot, whole } from "../services/options.ts";
 import { playCluster, prepare, type Run } from "../services/run.ts";
 import { PAGES, type Recorded, recordOf, rendered, sectionOf } from "./pages.ts";
@@ -18,7 +18,8 @@ machine meanwhile. Needs what tests/lab/services needs.
   --table NAME       services, conditions (a hang, a lock, a connection limit)
                      or mirror (in user-mode Linux); default: all
   --rounds N         N rounds of one try each, instead of the table's own
-  --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build
+  --executable FILE  Baton; default: the npm package on the official runtime,
+                     and in user-mode Linux BATON_EXECUTABLE or a trial build
   --logs FOLDER      keep the logs of the latest try of each cell there
   --render           only renew the pages from the recorded results
 
@@ -43,7 +44,8 @@ async function measure(name: TableName): Promise<boolean> {
   const turns = turnsOf(withRounds(name, rounds));
   await prepare(turns.flat(), RELEASE);
   await using parts = new AsyncDisposableStack();
-  const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
+  const executable = await executableOf(options.executable, parts, backEndOf(turns[0]![0]!));
+  const logs = await logDirectory(options.logs, parts);
   const settings: Run = { executable, release: RELEASE, logs, keepsAllLogs: !!options.logs, endsWhenServed: true };
   const results: Result[] = [];
   await inLanes(turns, 1, async (turn) => {
@@ -56,9 +58,9 @@ async function measure(name: TableName): Promise<boolean> {
       }
     }
   });
-  const version = /\d+\.\d+\.\d+/.exec(await run([executable, "version"]))![0];
+  const [version, deno] = (await run([executable, "version"])).match(/\d+\.\d+\.\d+/g)!;
   const recorded: Recorded = {
-    setup: `Baton ${version}, Debian ${RELEASE}, ${cpus().length} cores (${cpus()[0]!.model}).`,
+    setup: `Baton ${version} on Deno ${deno}, Debian ${RELEASE}, ${cpus().length} cores (${cpus()[0]!.model}).`,
     rounds,
     results: results.map(({ service, column, event, busy, downMs, recovered, failedRequests, ...more }) => ({
       ...{ service, column, event, busy, downMs: Math.round(downMs), recovered, failedRequests },

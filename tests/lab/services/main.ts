@@ -24,7 +24,8 @@ Debian packages, and builds an image once (~/.cache/baton-lab).
   --kernel           run the cells that need user-mode Linux (postgresql-mirror
                      and pressure), instead of those that run in containers
   --debian N         the containers' release, 12 or 13; default 12
-  --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build
+  --executable FILE  Baton; default: the npm package on the official runtime,
+                     and in user-mode Linux BATON_EXECUTABLE or a trial build
   --busy             run beside four busy loops
   --jobs N           how many clusters run at once; default 4, with --kernel 2
   --json FILE        store the results in this file
@@ -74,7 +75,8 @@ async function main(): Promise<number> {
   needRoot();
   await prepare(cells, release);
   await using parts = new AsyncDisposableStack();
-  const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
+  const executable = await executableOf(options.executable, parts, backEndOf(cells[0]!));
+  const logs = await logDirectory(options.logs, parts);
   const run = { executable, release, logs, keepsAllLogs: options.logs !== undefined };
   const clusters = [...Map.groupBy(cells, ({ service, column }) => `${service} ${column}`).values()].flatMap((its) => [
     ...Map.groupBy(its, (_, index) => Math.floor(index / CELLS_PER_CLUSTER)).values(),

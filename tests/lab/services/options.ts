@@ -1,8 +1,9 @@
 /** The parts of a command line that the tasks of this lab share. */
 import { resolve } from "node:path";
-import { buildExecutable } from "../../e2e/build/executable.ts";
 import type { Release } from "../../kit/guests/image.ts";
+import { batonToTest } from "../../kit/guests/tested.ts";
 import { whyUnsupported } from "../../kit/tools.ts";
+import type { BackEnd } from "./site.ts";
 
 /** Ends the program with a usage error. */
 export function refuse(why: string): never {
@@ -41,9 +42,13 @@ export function needRoot(): void {
   if (reason !== undefined) refuse(reason);
 }
 
-/** Returns the path of the executable: the given one, `BATON_EXECUTABLE`, or a new build that `parts` removes. */
-export async function executableOf(given: string | undefined, parts: AsyncDisposableStack): Promise<string> {
-  return given ? resolve(given) : parts.adopt(await buildExecutable(), (built) => built.remove()).path;
+/** Returns the path of the program to test: the given one, or else what suits the guests, which `parts` removes. */
+export function executableOf(
+  given: string | undefined,
+  parts: AsyncDisposableStack,
+  backEnd: BackEnd = "container",
+): Promise<string> {
+  return batonToTest(given, backEnd === "container" ? "package" : "executable", parts);
 }
 
 /** Returns the directory for logs: the given one, or a new one that `parts` removes if it stays empty. */

@@ -1,5 +1,5 @@
 /** The back end for Linux: containers with systemd, and a floating address for each group. */
-import { install } from "../../kit/guests/baton.ts";
+import { install, signalAgent } from "../../kit/guests/baton.ts";
 import { type Container, startContainers } from "../../kit/guests/container.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import type { Guests } from "../../kit/guests/guests.ts";
@@ -136,8 +136,4 @@ export class Linux implements Backend {
       ["useradd -m svc", "systemd-tmpfiles --create shape.conf", "systemctl daemon-reload", ...setups].join(" && "),
     );
   }
-}
-
-function signalAgent(guest: Container, signal: Deno.Signal): Promise<void> {
-  return guest.signal("baton", "baton run -c", signal);
 }

@@ -38,8 +38,8 @@ export const OPTIONS = {
   jobs: { type: "string" },
   logs: { type: "string" },
 } as const;
-export const OPTIONS_HELP = `  --executable FILE  Baton; default: BATON_EXECUTABLE (on Windows
-                     BATON_WINDOWS_EXECUTABLE), or a new build
+export const OPTIONS_HELP = `  --executable FILE  Baton; default: the npm package on the official runtime,
+                     and on Windows BATON_WINDOWS_EXECUTABLE or a trial build
   --release NAME     instead: judge this earlier release, without controls
   --against NAMES    the controls, of ${CONTROLS.join(", ")}; default ${DEFAULT_CONTROLS}
   --remember         add the controls that were played to stored_controls.txt

@@ -6,6 +6,7 @@ import { containerImage } from "../../kit/guests/container_image.ts";
 import { GUEST_TOOLS } from "../../kit/guests/guests.ts";
 import { DEBIAN, type Release, RELEASES } from "../../kit/guests/image.ts";
 import { CLOSING_HELP, LAB_OPTIONS, OPTIONS_HELP, refuse, runLab } from "../../kit/guests/test_lab.ts";
+import type { Distribution } from "../../kit/guests/tested.ts";
 import { ensureTools } from "../../kit/tools.ts";
 
 const USAGE = `deno task suite tests/lab/systemd [OPTION...]
@@ -21,6 +22,13 @@ ${OPTIONS_HELP}
 
 ${CLOSING_HELP}`;
 
+const NEEDS: Readonly<Record<string, Distribution>> = {
+  "npm_test.ts": "package",
+  // These install or replace the single file.
+  "start_test.ts": "executable",
+  "switch_test.ts": "executable",
+};
+
 const options = taskOptions(USAGE, { ...LAB_OPTIONS, debian: { type: "string" } });
 const known = Object.keys(RELEASES);
 const releases = known.filter((release) => release === (options.debian ?? release))
@@ -31,6 +39,7 @@ Deno.exit(
   await runLab({
     main: fileURLToPath(import.meta.url),
     longest: ["start", "service", "power"],
+    needs: (file) => NEEDS[file],
     kinds: Object.fromEntries(releases.map((release) => [`Debian ${release}`, { [DEBIAN]: release }])),
     async prepare() {
       await ensureTools(GUEST_TOOLS);

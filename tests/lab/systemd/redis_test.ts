@@ -60,7 +60,7 @@ Deno.test("redis: the recipe of 0.4.0 still works, and the steps in docs/upgradi
   await onServers(guests, async (a, b, init) => {
     const read = async (path: string) =>
       (await Deno.readTextFile(new URL(path, import.meta.url))).replaceAll("10.1.0.20", ADDRESS);
-    const [recipe, manual] = [await read("redis_recipe_0_4.yaml"), await read("../../docs/upgrading.md")];
+    const [recipe, manual] = [await read("redis_recipe_0_4.yaml"), await read("../../../docs/upgrading.md")];
     const file = await init("--recipe redis");
     const withResource = (resource: string) =>
       recipe.slice(0, recipe.indexOf("cluster:")) +

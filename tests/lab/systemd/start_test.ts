@@ -5,8 +5,8 @@ import { userData } from "../../../core/features/cloudformation/user_data.ts";
 import { startContainers } from "../../kit/guests/container.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { ADDRESS, HOME, onServers, type SetUp, SLOW_MS } from "../../kit/guests/shared/new_user.ts";
+import { testedPath } from "../../kit/guests/tested.ts";
 
-const EXECUTABLE = Deno.env.get("BATON_EXECUTABLE")!;
 const CARRIES = `ip -4 -brief address show vec0 | grep -q ' ${ADDRESS}/'`;
 const PAGE = `busybox wget -qO- http://${ADDRESS}/ | grep -q nginx`;
 
@@ -67,7 +67,7 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
 Deno.test("nginx: the user data of a stack reports success when it is served, and the reason of a failure", () =>
   onContainers(async (a, b, init) => {
     const file = await init("--recipe nginx");
-    const sha256 = createHash("sha256").update(await Deno.readFile(EXECUTABLE)).digest("hex");
+    const sha256 = createHash("sha256").update(await Deno.readFile(testedPath())).digest("hex");
     // Stubs for AWS. The first request for the key fails, as it may while a role is new.
     const stubs = {
       dnf: "true",

@@ -25,6 +25,7 @@ Deno.exit(
   await runLab({
     main: fileURLToPath(import.meta.url),
     longest: ["mirror", "postgresql"],
+    needs: (file) => file === "mirror_test.ts" ? "executable" : undefined,
     kinds: { [`Debian ${RELEASE}`]: {} },
     async prepare() {
       await ensureTools({ ...KERNEL_TOOLS, etcd: "etcd-server" });

@@ -4,6 +4,7 @@ import { withJournal } from "../baton.ts";
 import type { Guest } from "../guest.ts";
 import type { Guests } from "../guests.ts";
 import { addressOf, OUTSIDE } from "../network.ts";
+import { bringBaton, testedDistribution } from "../tested.ts";
 
 /** The floating address. */
 export const ADDRESS = "10.77.0.100";
@@ -15,11 +16,15 @@ export const SLOW_MS = 240_000;
 /** The user's steps. `init` runs `baton init` with more options, gives both servers the files, and returns the YAML. */
 export type SetUp = (a: Guest, b: Guest, init: (more: string) => Promise<string>) => Promise<void>;
 
-/** Takes the steps on two guests, which have the executable as `/host/baton`. */
+/** Takes the steps on two guests, which have Baton as `/host/baton`. */
 export async function onServers(guests: Guests, work: SetUp): Promise<void> {
   await using etcd = await Etcd.start(undefined, addressOf(OUTSIDE));
   const [a, b] = [guests.guest(1), guests.guest(2)];
-  await guests.bring(Deno.env.get("BATON_EXECUTABLE")!, "baton");
+  await bringBaton(guests, "baton");
+  // `baton install` puts an executable into the path. For the package, npm does that.
+  if (testedDistribution() === "package") {
+    await Promise.all([a, b].map((guest) => guest.run("ln -s /host/baton /usr/local/bin/baton")));
+  }
   const init = async (more: string) => {
     const where = `--servers a=${a.ip},b=${b.ip} --ip ${ADDRESS} --quorum etcd:${etcd.url}`;
     await Promise.all([a, b].map((guest) => guest.run(`mkdir -p ${HOME}`)));
