@@ -48,7 +48,7 @@ export interface Wanted {
   recipe?: Recipe;
 }
 
-interface Hardware extends Required<Pick<Wanted, "init" | "memoryMb" | "disksMb">> {
+interface Hardware extends Required<Pick<Wanted, "guests" | "init" | "memoryMb" | "disksMb">> {
   /** The root file system, which stays as it is: each guest keeps its changes in a file of its own. */
   image: string;
   /** A library for the kernel's process; empty if it needs none. */
@@ -72,7 +72,7 @@ async function preloaded(): Promise<string> {
 /** Starts guests with kernels of their own, and waits until they are up. */
 export async function startKernels(wanted: Wanted): Promise<Guests<Kernel>> {
   const { guests = 1, init = "script", memoryMb = 512, disksMb = [], recipe } = wanted;
-  const hardware = { init, memoryMb, disksMb, image: await kernelImage(recipe), preload: await preloaded() };
+  const hardware = { guests, init, memoryMb, disksMb, image: await kernelImage(recipe), preload: await preloaded() };
   return await Guests.start(guests, "taps", (number, directory) => new Kernel(number, directory, hardware));
 }
 
@@ -157,7 +157,9 @@ export class Kernel extends Guest {
       const [first = 0, last = first] = range.split("-").map(Number);
       return Array.from({ length: last - first + 1 }, (_, index) => first + index);
     });
-    const turn = this.number + Number(Deno.env.get(JOB) ?? 0);
+    // Kernels share a processor only if there are too few. Each round is shifted, because the first guest is the busiest.
+    const earlier = Number(Deno.env.get(JOB) ?? 0) * this.hardware.guests;
+    const turn = this.number + earlier + Math.floor(earlier / processors.length);
     return ["taskset", "--cpu-list", String(processors[turn % processors.length])];
   }
 

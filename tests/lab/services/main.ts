@@ -1,4 +1,5 @@
 /** `deno task suite tests/lab/services`: real services under faults and routine work, judged by their clients. */
+import { availableParallelism } from "node:os";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { inLanes } from "../../kit/lanes.ts";
 import { EVENTS } from "./events.ts";
@@ -11,6 +12,13 @@ import { tables } from "./summary.ts";
 
 /** The most cells that one cluster runs, so that a long list of events is shared between the jobs. */
 const CELLS_PER_CLUSTER = 13;
+
+const CONTAINER_JOBS = 4;
+/**
+ * A cluster has two kernels, and each needs a whole processor. Baton runs with its default timing, so it rightly stops a
+ * service whose server stands still while another cluster computes.
+ */
+const KERNEL_JOBS = Math.max(1, Math.floor(availableParallelism() / 2));
 
 const USAGE = `deno task suite tests/lab/services [OPTION...]
 
@@ -27,7 +35,8 @@ Debian packages, and builds an image once (~/.cache/baton-lab).
   --executable FILE  Baton; default: the npm package on the official runtime,
                      and in user-mode Linux BATON_EXECUTABLE or a trial build
   --busy             run beside four busy loops
-  --jobs N           how many clusters run at once; default 4, with --kernel 2
+  --jobs N           how many clusters run at once; default ${CONTAINER_JOBS}, and with
+                     --kernel one for every two processors
   --json FILE        store the results in this file
   --logs FOLDER      keep the logs of all cells there; default: those of failed
                      cells, in a temporary folder
@@ -71,7 +80,7 @@ function wantedCells(): Cell[] {
 
 async function main(): Promise<number> {
   const [cells, release] = [wantedCells(), releaseOf(options.debian)];
-  const jobs = whole("jobs", options.jobs ?? (options.kernel ? "2" : "4"));
+  const jobs = whole("jobs", options.jobs ?? String(options.kernel ? KERNEL_JOBS : CONTAINER_JOBS));
   needRoot();
   await prepare(cells, release);
   await using parts = new AsyncDisposableStack();
