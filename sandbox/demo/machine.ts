@@ -1,5 +1,5 @@
 /** A server of the demo: a directory that represents the machine, and a real agent process. */
-import { rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath as fromFileUrl } from "node:url";
 import { type App, appIn } from "./app.ts";
@@ -7,6 +7,9 @@ import { askDirectly } from "./ask_directly.ts";
 import { askToStop } from "./ask_to_stop.ts";
 import { type LoggedProcess, type Program, startLogged } from "./logged_process.ts";
 import { startOrdinary } from "./priority.ts";
+
+/** A program with its arguments. */
+export type Command = readonly [string, ...string[]];
 
 /** The parts of a machine. */
 export interface MachineParts {
@@ -19,7 +22,11 @@ export interface MachineParts {
   statusPort: number;
   env: Record<string, string>;
   /** The path of a compiled `baton` on this server. By default, Baton runs from source. */
-  executable?: string;
+  executable?: string | undefined;
+  /** A program with its first arguments, which runs in place of `baton`, in the machine's directory. */
+  command?: Command | undefined;
+  /** True if the agent uses the real operating system instead of the mock machine. It then runs with `--no-power`. */
+  isReal?: boolean | undefined;
   /** The path of the service's script. By default, the demo's own. */
   app?: string;
   /** Additional options for its agent. */
@@ -62,7 +69,7 @@ export interface SeenStatus {
 
 const MAIN = fromFileUrl(new URL("../../main.ts", import.meta.url));
 /** Returns the command line of `baton`, for machines that have no executable of their own. */
-let commandOf = (args: readonly string[]): readonly [string, ...string[]] => {
+let commandOf = (args: readonly string[]): Command => {
   const executable = Deno.env.get("BATON_DEMO_EXECUTABLE");
   return executable ? [executable, ...args] : [Deno.execPath(), "run", "-A", "-q", MAIN, ...args];
 };
@@ -124,16 +131,12 @@ export class Machine {
 
   /** Starts the agent, with additional options. */
   start(...more: readonly string[]): void {
-    const program = this.#program([
-      "run",
-      "-c",
-      this.#config,
-      "--server",
-      this.name,
-      ...this.parts.runOptions ?? [],
-      ...more,
-    ]);
-    this.#agent = startOrdinary(() => startLogged(program, join(this.parts.directory, "agent.log")));
+    this.#start(this.parts, more);
+  }
+
+  /** Starts the agent with a different command in place of `baton`. */
+  startAs(command: Command): void {
+    this.#start({ ...this.parts, executable: undefined, command }, []);
   }
 
   /** Kills the agent, and nothing else, with kill -9. Resolves when it is gone. */
@@ -154,13 +157,13 @@ export class Machine {
   }
 
   /** Stops the agent gracefully, and kills it if it does not exit. Returns the exit status. */
-  async stop(): Promise<number> {
+  async stop(withinMs: number = STOP_MS): Promise<number> {
     const agent = this.#agent;
     this.#agent = null;
     if (!agent) return 0;
     // The ID of a process that has exited may have been reused.
     if (agent.kill(0)) askToStop(agent.pid);
-    const limit = setTimeout(() => agent.kill("SIGKILL"), STOP_MS);
+    const limit = setTimeout(() => agent.kill("SIGKILL"), withinMs);
     return await agent.status.finally(() => clearTimeout(limit));
   }
 
@@ -171,9 +174,14 @@ export class Machine {
     return this.batonOf(this.parts.executable, ...args);
   }
 
+  /** Runs a command against this server's agent, whichever address the configuration names. */
+  ask(...args: string[]): Promise<Ran> {
+    return this.baton(...args, "--url", this.statusUrl);
+  }
+
   /** Runs a command on this server with a different executable. */
   async batonOf(executable: string | undefined, ...args: string[]): Promise<Ran> {
-    const { program, ...options } = this.#program([...args, "-c", this.#config], executable);
+    const { program, ...options } = this.#program([...args, "-c", this.#config], { ...this.parts, executable });
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
     const command = startOrdinary(() => new Deno.Command(program, { ...options, ...pipes, clearEnv: true }).spawn());
     this.#commands.add(command.pid);
@@ -191,6 +199,11 @@ export class Machine {
       // The agent is not running, or not yet.
       return null;
     }
+  }
+
+  /** Returns all that its agents have written to standard error. */
+  log(): string {
+    return existsSync(this.#logFile) ? readFileSync(this.#logFile, "utf8") : "";
   }
 
   /** Sets whether the reachable addresses answer this server's pings. */
@@ -220,18 +233,27 @@ export class Machine {
     return join(this.parts.directory, "cluster.yaml");
   }
 
+  get #logFile(): string {
+    return join(this.parts.directory, "agent.log");
+  }
+
   get #addressDirectory(): string {
     return join(this.parts.directory, "machine", "nics", "eth0", "addresses");
   }
 
-  #program(args: string[], executable = this.parts.executable): Program {
-    const { directory } = this.parts;
-    const own = { ...this.parts.env, BATON_SANDBOX: join(directory, "machine"), NO_COLOR: "1" };
+  #start(parts: MachineParts, more: readonly string[]): void {
+    const options = [...parts.isReal ? ["--no-power"] : [], ...parts.runOptions ?? [], ...more];
+    const program = this.#program(["run", "-c", this.#config, "--server", this.name, ...options], parts);
+    this.#agent = startOrdinary(() => startLogged(program, this.#logFile));
+  }
+
+  #program(args: string[], { directory, env, executable, command, isReal }: MachineParts): Program {
+    const own = { ...env, ...isReal ? {} : { BATON_SANDBOX: join(directory, "machine") }, NO_COLOR: "1" };
     // An executable has to work with the environment of a bare server.
     if (executable) {
       return { program: executable, args, env: { ...own, PATH: "/usr/bin:/bin", HOME: "" }, cwd: directory };
     }
-    const [program, ...all] = commandOf(args);
-    return { program, args: all, env: { ...Deno.env.toObject(), ...own } };
+    const [program, ...all] = command ? [...command, ...args] : commandOf(args);
+    return { program, args: all, env: { ...Deno.env.toObject(), ...own }, ...command && { cwd: directory } };
   }
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 
 /** A server with an agent. */
@@ -14,6 +14,8 @@ export interface Host {
   directory: string;
   start(): void;
   kill(): Promise<void>;
+  /** Stops the agent gracefully. */
+  stop?(): Promise<unknown>;
 }
 
 /** Creates a server in a new directory. `more` holds the options for this one. */
@@ -23,14 +25,24 @@ export type HostFactory<One extends Host, More = object> = (
   more?: More,
 ) => Promise<One>;
 
+/** The files of a server besides its configuration. */
+export interface HostFiles {
+  /** By default, the key of the cluster. */
+  key?: string;
+  /** Texts by their path in the server's directory. */
+  files?: Readonly<Record<string, string>>;
+}
+
 /** Returns a new key of a cluster. */
 export function newKey(): string {
   return crypto.getRandomValues(new Uint8Array(32)).toHex();
 }
 
 /** The servers of one test. */
-export class Cluster<One extends Host, More = object> {
+export class Cluster<One extends Host, More = object> implements AsyncDisposable {
   readonly hosts: One[] = [];
+  /** Everything else that ends with the cluster, after its agents. */
+  readonly cleanup = new AsyncDisposableStack();
   readonly key = newKey();
 
   constructor(readonly directory: string, private readonly createHost: HostFactory<One, More>) {}
@@ -44,15 +56,20 @@ export class Cluster<One extends Host, More = object> {
    * Adds a server with its files. Its agent does not run yet. Adding a name again creates a new machine for that
    * server.
    */
-  async add(name: string, file: string | ((host: One) => string), more?: More & { key?: string }): Promise<One> {
+  async add(name: string, file: string | ((host: One) => string), options?: More & HostFiles): Promise<One> {
+    const { key = this.key, files = {}, ...more }: HostFiles = options ?? {};
     const directory = join(
       this.directory,
       this.hosts.some((one) => one.name === name) ? `${name}-${this.hosts.length}` : name,
     );
     await Deno.mkdir(directory, { recursive: true });
-    const host = await this.createHost(name, directory, more);
+    const host = await this.createHost(name, directory, more as More);
     this.hosts.push(host);
-    await Deno.writeTextFile(join(directory, "baton.key"), more?.key ?? this.key, { mode: 0o600 });
+    await Deno.writeTextFile(join(directory, "baton.key"), key, { mode: 0o600 });
+    for (const [path, text] of Object.entries(files)) {
+      await Deno.mkdir(dirname(join(directory, path)), { recursive: true });
+      await Deno.writeTextFile(join(directory, path), text, { mode: 0o600 });
+    }
     await Deno.writeTextFile(join(directory, "cluster.yaml"), typeof file === "string" ? file : file(host));
     return host;
   }
@@ -71,22 +88,27 @@ export class Cluster<One extends Host, More = object> {
     return texts.join("\n");
   }
 
-  /** Does the work, and prints the logs if it fails. Then it calls `end`, and closes. */
-  async run(work: () => Promise<void>, end: () => Promise<void>): Promise<void> {
+  /** Does the work, and prints the logs if it fails. Then it stops the agents gracefully, and closes. */
+  async run(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
       console.error(await this.logs());
       throw error;
     } finally {
-      await end();
+      await Promise.all(this.hosts.map((host) => host.stop?.()));
       await this.close();
     }
   }
 
-  /** Kills the agents that still run, and removes the directory. */
+  /** Kills the agents that still run, cleans up, and removes the directory. */
   async close(): Promise<void> {
     await Promise.all(this.hosts.map((host) => host.kill()));
+    await this.cleanup.disposeAsync();
     await removeDirectory(this.directory);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { join } from "node:path";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { type ApplyCluster, NAMES, until, withCluster } from "./apply_cluster.ts";
+import { type ApplyCluster, NAMES, withCluster } from "./apply_cluster.ts";
 import { assertContains } from "./facts.ts";
+import { until } from "../../kit/wait.ts";
+import { answerOf } from "../../kit/agents.ts";
 
 /** Occupies a UDP port on loopback until it is disposed of. */
 async function taken(port: number): Promise<AsyncDisposable> {
@@ -46,20 +48,20 @@ Deno.test("apply: if a server can't start with the new configuration, all server
   withCluster(async (cluster) => {
     await cluster.start();
     const server1 = cluster.machine("server1");
-    const before = await cluster.answer(server1);
+    const before = await answerOf(server1);
     const { output, status, text, port } = await applyThatFails(cluster, "server2");
     assert.equal(status, 1, output);
     assert.match(
       JSON.parse(output).error,
       new RegExp(`generation 2\\b.*server2.*undo generation 1\\b.*server2.*:${port}`),
     );
-    const after = await cluster.answer(server1);
+    const after = await answerOf(server1);
     assert.equal(after.startedAt, before.startedAt);
     assert.deepEqual(
       [after.view.groups[0]!.carrier, after.view.groups[0]!.epoch],
       ["server1", before.view.groups[0]!.epoch],
     );
-    assertContains((await cluster.answer(cluster.machine("server2"))).reasons, {
+    assertContains((await answerOf(cluster.machine("server2"))).reasons, {
       kind: "file-rejected",
       why: { kind: "failed", message: new RegExp(`:${port}\\b`) },
     });
@@ -87,7 +89,7 @@ Deno.test("apply: an active server that can't start with the new configuration r
     assert.equal(status, 1, output);
     assertContains(JSON.parse(output).results, { about: "server2", state: "done" });
     await until("the group is carried", async () => {
-      const seen = await Promise.all(cluster.machines.map((machine) => cluster.seen(machine)));
+      const seen = await Promise.all(cluster.machines.map((machine) => machine.status()));
       return seen.every((one) => one?.view.servers.every(({ status }) => status === "online")) &&
         seen.filter((one) => one?.view.groups[0]?.status === "online").length === 1;
     });
@@ -106,7 +108,7 @@ Deno.test("apply: a server that can't persist the configuration refuses it befor
     const { why } = JSON.parse(refused.answer);
     assert.equal(why.kind, "not-accepted");
     assertContains(why.servers, { server: "server2", why: { message: /applied\.json\.next/ } });
-    assert.equal((await cluster.answer(server1)).file.generation, 0);
+    assert.equal((await answerOf(server1)).file.generation, 0);
     await Deno.remove(obstacle, { recursive: true });
     const { status, text: output } = await cluster.apply(server1, text);
     assert.equal(status, 0, output);
@@ -118,17 +120,17 @@ Deno.test("status and operations work while cluster.yaml can't be read, and stat
     await cluster.start();
     const server2 = cluster.machine("server2");
     await cluster.write(server2, cluster.file().replace("servers:", "servers: [x"));
-    await until("it is told", async () => (await cluster.seen(server2))?.file.waits?.kind === "changed-by-hand");
-    const shown = await server2.baton("status", "--url", server2.statusUrl);
+    await until("it is told", async () => (await server2.status())?.file.waits?.kind === "changed-by-hand");
+    const shown = await server2.ask("status");
     assert.equal(shown.status, 0, shown.text);
     const output = shown.text.replace(/\s+/g, " ");
     assert.match(output, /WARNING: .*server2.*cluster\.yaml:\d+:\d+: .*baton reload/);
     assert.match(shown.text, new RegExp(`warning: .*cluster\\.yaml:\\d+:\\d+: .*${server2.statusUrl}`));
-    const moved = await server2.baton("move", "failover1", "server2", "--url", server2.statusUrl);
+    const moved = await server2.ask("move", "failover1", "server2");
     assert.equal(moved.status, 0, moved.text);
     // Without an agent, the command has to read cluster.yaml.
     await server2.kill();
-    const silent = await server2.baton("status", "--url", server2.statusUrl);
+    const silent = await server2.ask("status");
     assert.equal(silent.status, 2, silent.text);
     assert.match(silent.text, /cluster\.yaml:\d+:\d+: /);
   }));

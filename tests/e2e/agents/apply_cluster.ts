@@ -3,51 +3,24 @@
  * the same configuration.
  */
 import { join } from "node:path";
-import { Machine } from "../../../sandbox/demo/machine.ts";
+import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { type Sandbox, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 import { SHORTEST } from "../../../sandbox/demo/times.ts";
 import { Cluster } from "../../kit/cluster.ts";
-import { loopback } from "../../kit/loopback.ts";
-import { until as waitUntil } from "../../kit/wait.ts";
+import { loopback, type LoopbackCluster } from "../../kit/loopback.ts";
+import { until } from "../../kit/wait.ts";
+import { answerOf, fileDigest } from "../../kit/agents.ts";
+import { rejectUnknown } from "../../kit/unknown_options.ts";
 
-/** The timeout of every wait. */
-const WAIT_TIMEOUT_MS = 240_000;
 export const NAMES = ["server1", "server2", "server3"] as const;
 /** The addresses of reachable tie-breakers, for clusters of two. */
 export const TIE_BREAKERS = ["10.0.10.100", "10.0.20.100"] as const;
 
-/** The state of the configuration, as the status reports it. */
-interface SeenFile {
-  generation: number;
-  digest: string;
-  running: string;
-  waits: { kind: string; text: string } | null;
-  others: { server: string; generation: number; digest: string; running: string }[];
-}
-
-/** The part of the status that these tests read. */
-export interface Seen {
-  server: string;
-  startedAt: string;
-  file: SeenFile;
-  view: {
-    groups: { name: string; status: string; carrier: string | null; epoch: number }[];
-    servers: { name: string; status: string }[];
-    votes: { total: number };
-  };
-  reasons: { code: string; text: string }[];
-}
-
 /** Returns the start time of each agent. A changed time means a restart. */
 export async function startedAt(cluster: ApplyCluster): Promise<Record<string, string>> {
-  const seen = await Promise.all(cluster.machines.map((machine) => cluster.answer(machine)));
+  const seen = await Promise.all(cluster.machines.map((machine) => answerOf(machine)));
   return Object.fromEntries(seen.map(({ server, startedAt }) => [server, startedAt]));
-}
-
-/** Waits for a condition, with a polling interval that suits three agents. */
-export async function until(what: string, met: () => boolean | Promise<boolean>): Promise<void> {
-  await waitUntil(what, met, { withinMs: WAIT_TIMEOUT_MS, everyMs: 50 });
 }
 
 /** The cluster. */
@@ -60,9 +33,11 @@ export class ApplyCluster {
     private readonly ports: readonly number[],
   ) {}
 
-  static async make(kit: Cluster<Machine>, servers: 2 | 3): Promise<ApplyCluster> {
+  static async make(kit: LoopbackCluster, servers: 2 | 3): Promise<ApplyCluster> {
     const topology = vipTopology({ servers: servers === 2 ? [NAMES[0], NAMES[1]] : [...NAMES] });
     const sandbox = await startSandbox(topology);
+    kit.cleanup.defer(() => sandbox.close());
+    kit.cleanup.defer(() => kit.hosts.forEach((machine) => machine.endApp()));
     const ports = [...NAMES, "server4"].map(() => freePort());
     for (const { name, mac } of topology.servers) {
       await kit.add(name, "", { mac, reachable: TIE_BREAKERS, env: sandbox.env(name) });
@@ -88,8 +63,17 @@ export class ApplyCluster {
     } = {},
   ): string {
     const two = this.machines.length === 2;
-    const { interval = "2s", groups = "", servers = this.machines.length, timing = SHORTEST.timing, top = "" } = parts;
-    const quorum = two ? `quorum: { nat: { type: ping, addresses: [${parts.tieBreaker ?? TIE_BREAKERS[0]}] } }\n` : "";
+    const {
+      interval = "2s",
+      groups = "",
+      servers = this.machines.length,
+      timing = SHORTEST.timing,
+      top = "",
+      tieBreaker = TIE_BREAKERS[0],
+      ...unknown
+    } = parts;
+    rejectUnknown(unknown);
+    const quorum = two ? `quorum: { nat: { type: ping, addresses: [${tieBreaker}] } }\n` : "";
     const names = [...NAMES, "server4"].slice(0, servers);
     const [first, ...others] = this.topology.servers;
     const app = (name: string, action: "start" | "stop") =>
@@ -138,26 +122,14 @@ ${groups}monitors:
     // Paths in a configuration are relative to its directory, so it goes into the server's.
     const path = join(machine.directory, "wanted.yaml");
     await Deno.writeTextFile(path, text);
-    return await machine.baton("apply", path, "--url", machine.statusUrl, ...options);
-  }
-
-  /** Returns the status from a machine's agent; null if the agent does not run, or does not respond in time. */
-  async seen(machine: Machine): Promise<Seen | null> {
-    return await machine.status() as unknown as Seen | null;
-  }
-
-  /** Returns the status from a machine's agent, and retries until it responds. */
-  async answer(machine: Machine): Promise<Seen> {
-    let seen: Seen | null = null;
-    await until(`${machine.name} answers`, async () => (seen = await this.seen(machine)) !== null);
-    return seen!;
+    return await machine.ask("apply", path, ...options);
   }
 
   /** Waits until the named servers run this configuration. */
   async allRun(text: string, names = this.machines.map(({ name }) => name)): Promise<void> {
-    const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
+    const digest = fileDigest(text);
     await until(`${names.join(", ")} run ${digest.slice(0, 12)}`, async () => {
-      const seen = await Promise.all(names.map((name) => this.seen(this.machine(name))));
+      const seen = await Promise.all(names.map((name) => this.machine(name).status()));
       return seen.every((one) => one?.file.running === digest && one.file.digest === digest);
     });
   }
@@ -170,7 +142,7 @@ ${groups}monitors:
     for (const machine of this.machines) machine.start();
     const [server1] = this.machines;
     await until("failover1 is carried", async () => {
-      const seen = await Promise.all(this.machines.map((machine) => this.seen(machine)));
+      const seen = await Promise.all(this.machines.map((machine) => machine.status()));
       const online = seen.some((one) => one?.view.groups[0]?.status === "online");
       return online && seen.every((one) => one?.view.servers.every(({ status }) => status === "online"));
     });
@@ -180,18 +152,12 @@ ${groups}monitors:
   /** Moves a group to a server if it is elsewhere, and waits until it is online there. */
   async moveGroupTo(group: string, machine: Machine): Promise<void> {
     await until(`${machine.name} carries ${group}`, async () => {
-      const groups = (await this.seen(machine))?.view.groups ?? [];
+      const groups = (await machine.status())?.view.groups ?? [];
       const { carrier, status } = groups.find(({ name }) => name === group) ?? {};
       if (carrier === machine.name && status === "online") return true;
-      await machine.baton("move", group, machine.name, "--url", machine.statusUrl);
+      await machine.ask("move", group, machine.name);
       return false;
     });
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.machines.map((machine) => machine.stop()));
-    for (const machine of this.machines) machine.endApp();
-    await this.sandbox.close();
   }
 }
 
@@ -199,5 +165,5 @@ ${groups}monitors:
 export async function withCluster(work: (cluster: ApplyCluster) => Promise<void>, servers: 2 | 3 = 3): Promise<void> {
   const kit = await Cluster.on(loopback);
   const cluster = await ApplyCluster.make(kit, servers);
-  await kit.run(() => work(cluster), () => cluster.close());
+  await kit.run(() => work(cluster));
 }

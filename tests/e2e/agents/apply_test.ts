@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type ApplyCluster, NAMES, startedAt, until, withCluster } from "./apply_cluster.ts";
+import { type ApplyCluster, NAMES, startedAt, withCluster } from "./apply_cluster.ts";
 import { assertContains } from "./facts.ts";
 import { ON_WINDOWS, shellText } from "./system.ts";
+import { sleep, until } from "../../kit/wait.ts";
+import { answerOf } from "../../kit/agents.ts";
 
 /** The additional time that Wine needs to start the process of a drop-in, in milliseconds. */
 const SLOWER_MS = ON_WINDOWS ? 3_000 : 0;
@@ -18,7 +20,7 @@ Deno.test("apply: a changed monitor interval takes effect at once, without an ag
     await cluster.start();
     const server2 = cluster.machine("server2");
     const before = await startedAt(cluster);
-    const epoch = (await cluster.answer(server2)).view.groups[0]!.epoch;
+    const epoch = (await answerOf(server2)).view.groups[0]!.epoch;
     const text = cluster.file({ interval: "3s" });
     const { status, text: output, answer } = await cluster.apply(server2, text, "--json");
     assert.equal(status, 0, output);
@@ -27,7 +29,7 @@ Deno.test("apply: a changed monitor interval takes effect at once, without an ag
     assert.equal(change.reach, "live");
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
-    const seen = await cluster.answer(server2);
+    const seen = await answerOf(server2);
     assert.deepEqual([seen.view.groups[0]!.carrier, seen.view.groups[0]!.epoch], ["server1", epoch]);
     assert.equal(seen.file.generation, 1);
     for (const { directory } of cluster.machines) {
@@ -48,7 +50,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     await cluster.start();
     const server3 = cluster.machine("server3");
     const [before, text] = [await startedAt(cluster), cluster.file({ groups: ADDED })];
-    const epoch = (await cluster.answer(server3)).view.groups[0]!.epoch;
+    const epoch = (await answerOf(server3)).view.groups[0]!.epoch;
     const added = await cluster.apply(server3, text, "--json");
     assert.equal(added.status, 0, added.text);
     const { change, results } = JSON.parse(added.answer);
@@ -57,7 +59,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     assertContains(results, { about: "failover2", state: "done", text: /server\d/ });
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
-    const [first] = (await cluster.answer(server3)).view.groups;
+    const [first] = (await answerOf(server3)).view.groups;
     assert.deepEqual([first!.carrier, first!.epoch], ["server1", epoch]);
 
     const four = cluster.file({ groups: ADDED, servers: 4, top: "emergencyStop: reboot\n" });
@@ -68,7 +70,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     assertContains(why, { group: "failover1", server: "server1" });
     assertContains(why, { group: "failover2", server: /^server\d$/ });
     assert.match(error, /--allow-restart/);
-    const activeServers = (await cluster.answer(server3)).view.groups.map(({ carrier: activeServer }) => activeServer);
+    const activeServers = (await answerOf(server3)).view.groups.map(({ carrier: activeServer }) => activeServer);
     const grown = await cluster.apply(server3, four, "--allow-restart", "--json");
     assert.equal(grown.status, 0, grown.text);
     const order = JSON.parse(grown.answer).results.map(({ about }) => about).filter((name) => NAMES.includes(name));
@@ -76,7 +78,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     assert.deepEqual(order, wanted, `carriers: ${activeServers.join(", ")}`);
     await cluster.allRun(four);
     await until("a majority of four carries both groups", async () => {
-      const seen = await cluster.seen(server3);
+      const seen = await server3.status();
       return seen?.view.votes.total === 4 &&
         seen.view.groups.every(({ carrier: activeServer }) => activeServer !== null);
     });
@@ -116,7 +118,7 @@ Deno.test("apply: a change that one server refuses, or that is unsafe in a runni
       assert.equal(await Deno.readTextFile(join(directory, "cluster.yaml")), cluster.file());
       await assert.rejects(Deno.stat(join(directory, "cluster.yaml.next")), Deno.errors.NotFound);
     }
-    assert.equal((await cluster.answer(server1)).file.generation, 0);
+    assert.equal((await answerOf(server1)).file.generation, 0);
   }));
 
 Deno.test("apply: a server that was down during the change fetches the configuration when it returns", () =>
@@ -130,8 +132,7 @@ Deno.test("apply: a server that was down during the change fetches the configura
     await server3.kill();
     await until(
       "server3 is missed",
-      async () =>
-        (await cluster.seen(server1))?.view.servers.find(({ name }) => name === "server3")?.status === "offline",
+      async () => (await server1.status())?.view.servers.find(({ name }) => name === "server3")?.status === "offline",
     );
     const text = cluster.file({ interval: "3s" });
     const missed = await cluster.apply(server1, text, "--json");
@@ -145,7 +146,7 @@ Deno.test("apply: a server that was down during the change fetches the configura
     await cluster.allRun(text, ["server1", "server2"]);
     server3.start();
     await cluster.allRun(text);
-    const seen = await cluster.answer(server3);
+    const seen = await answerOf(server3);
     assert.equal(seen.file.generation, 1);
     assertContains(seen.reasons.find(({ code }) => code === "file"), {
       kind: "file-fetched",
@@ -154,7 +155,7 @@ Deno.test("apply: a server that was down during the change fetches the configura
     });
     await until(
       "server2 sees that all have generation 1",
-      async () => (await cluster.seen(server2))?.file.others.every(({ generation }) => generation === 1) === true,
+      async () => (await server2.status())?.file.others.every(({ generation }) => generation === 1) === true,
     );
   }));
 
@@ -179,7 +180,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     const next = join(server3!.directory, "cluster.yaml.next");
     await until("server3 has prepared it", async () => (await Deno.readTextFile(next).catch(() => "")) === text);
     // Server3 validates the drop-in in under a second, and server2 in four.
-    await new Promise((resolve) => setTimeout(resolve, 2_500 + SLOWER_MS));
+    await sleep(2_500 + SLOWER_MS);
     await server3!.kill();
     const { status, text: output, answer } = await applied;
     assert.equal(status, 0, output);
@@ -189,10 +190,10 @@ export default { kind: "monitor", description: "Well.", options: {},
     await cluster.allRun(text, ["server2"]);
     await until(
       "server1 waits for server3",
-      async () => (await cluster.seen(server1!))?.file.waits?.kind === "comes-before",
+      async () => (await server1!.status())?.file.waits?.kind === "comes-before",
     );
-    assert.equal((await cluster.answer(server1!)).view.groups[0]?.carrier, "server1");
-    const shown = await server1!.baton("status", "--url", server1!.statusUrl, "--json");
+    assert.equal((await answerOf(server1!)).view.groups[0]?.carrier, "server1");
+    const shown = await server1.ask("status", "--json");
     assertContains(JSON.parse(shown.answer).problems, {
       kind: "file-differs",
       severity: "warning",
@@ -205,7 +206,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     await cluster.allRun(text);
     await until(
       "the group is carried again",
-      async () => typeof (await cluster.seen(server2!))?.view.groups[0]?.carrier === "string",
+      async () => typeof (await server2!.status())?.view.groups[0]?.carrier === "string",
     );
   }));
 
@@ -221,7 +222,7 @@ Deno.test("apply: changed options of one group move that group once; no agent re
     await cluster.start();
     const [server1, server3] = [cluster.machine("server1"), cluster.machine("server3")];
     const groups = async () => {
-      const seen = await cluster.answer(server1);
+      const seen = await answerOf(server1);
       return Object.fromEntries(seen.view.groups.map((one) => [one.name, one]));
     };
     await cluster.moveGroupTo("failover2", cluster.machine("server2"));
@@ -253,12 +254,12 @@ Deno.test("apply: changed options of one group move that group once; no agent re
     // It was started with the new options.
     assert.equal(await seenStarts(), `${starts}new\n`);
     // Server2 uses the new options too, although its agent has never restarted.
-    const moved = await server3.baton("move", "failover2", "server2", "--url", server3.statusUrl);
+    const moved = await server3.ask("move", "failover2", "server2");
     assert.equal(moved.status, 0, moved.text);
     assert.equal(await seenStarts(), `${starts}new\nnew\n`);
     for (const machine of cluster.machines) {
       // Server3 is not a server of failover2, so its startup cleanup has nothing to remove.
-      const { reasons } = await cluster.answer(machine);
+      const { reasons } = await answerOf(machine);
       assert.deepEqual(reasons.filter(({ code }) => code === "sweep-failed"), []);
     }
   }));
@@ -274,7 +275,7 @@ Deno.test("apply: a change with which a group starts nowhere is undone, also if 
     for (const machine of cluster.machines) await cluster.write(machine, cluster.file({ groups: own("true") }));
     await cluster.start();
     const [server2, server3] = [cluster.machine("server2"), cluster.machine("server3")];
-    const group = async () => (await cluster.answer(server2)).view.groups.find(({ name }) => name === "failover2")!;
+    const group = async () => (await answerOf(server2)).view.groups.find(({ name }) => name === "failover2")!;
     await cluster.moveGroupTo("failover2", server2);
     const { epoch } = await group();
     const applied = await cluster.apply(
@@ -285,11 +286,11 @@ Deno.test("apply: a change with which a group starts nowhere is undone, also if 
       "0",
     );
     assert.equal(applied.status, 0, applied.text);
-    await until("it is undone", async () => (await cluster.answer(server3)).file.generation === 2);
+    await until("it is undone", async () => (await answerOf(server3)).file.generation === 2);
     await cluster.allRun(cluster.file({ groups: own("true") }));
     await until("it is online again", async () => {
       const { carrier: activeServer, epoch: now } = await group();
-      const seen = activeServer && await cluster.answer(cluster.machine(activeServer));
+      const seen = activeServer && await answerOf(cluster.machine(activeServer));
       return now > epoch && seen && seen.view.groups[1].status === "online";
     });
     const good = cluster.file({ groups: own("exit 0") });

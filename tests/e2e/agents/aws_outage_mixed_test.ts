@@ -4,15 +4,14 @@
  */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { buildExecutable } from "../build/executable.ts";
 import { executableOf, FOURTH } from "../releases/releases.ts";
 import { API_FAULTS } from "../../lab/shapes/api_faults.ts";
 import { STANDARD } from "./times.ts";
-import { allReady, answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 const GROUP = "failover1";
 const WAIT = { withinMs: 90_000, everyMs: 100 };
@@ -48,8 +47,7 @@ Deno.test("0.4.0 follows a group that returns during an outage of EC2, and serve
   await using parts = new AsyncDisposableStack();
   const today = parts.adopt(await buildExecutable(), (built) => built.remove());
   const released = await executableOf(FOURTH);
-  const directory = parts.adopt(await Deno.makeTempDir({ prefix: "baton-aws-mixed-" }), removeDirectory);
-  const cluster = parts.adopt(await DemoCluster.make("three", directory, released, STANDARD), (made) => made.close());
+  const cluster = parts.use(await demoCluster("three", { executable: released, times: STANDARD }));
   const { machines, observer, sandbox: { faults } } = cluster;
   // Only today's version gives a group back, and only to today's version.
   const [a, b, old] = machines;

@@ -1,15 +1,15 @@
 /** Real agents while the EC2 API fails. The simulator has the many combinations. */
 import assert from "node:assert/strict";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
+import type { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
-import { allReady, answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 const CHANGES = ["ReplaceRoute", "AssociateAddress", "DisassociateAddress"];
 const WAIT = { withinMs: 60_000, everyMs: 100 };
 
-const baton = (machine: Machine, ...args: string[]) => machine.baton(...args, "--url", machine.statusUrl);
+const baton = (machine: Machine, ...args: string[]) => machine.ask(...args);
 const text = async (machine: Machine) => (await baton(machine, "status")).text.replaceAll(/\s+/g, " ");
 const count = async (machine: Machine, kind: string) =>
   (await answerOf(machine)).reasons.filter((line) => line.kind === kind).length;
@@ -26,20 +26,14 @@ async function withCluster(
   kind: "witness" | "eip",
   test: (cluster: DemoCluster, a: Machine, b: Machine) => Promise<void>,
 ) {
-  const directory = await Deno.makeTempDir({ prefix: "baton-aws-outage-" });
-  const cluster = await DemoCluster.make(kind, directory);
+  await using cluster = await demoCluster(kind);
   const [a, b] = cluster.machines;
-  try {
-    a.start();
-    b.start();
-    cluster.observer.start();
-    await ensureActiveOn(a, [b], cluster.observer);
-    await until("both are ready", () => allReady(a), WAIT);
-    await test(cluster, a, b);
-  } finally {
-    await cluster.close();
-    await removeDirectory(directory);
-  }
+  a.start();
+  b.start();
+  cluster.observer.start();
+  await ensureActiveOn(a, [b], cluster.observer);
+  await until("both are ready", () => allReady(a), WAIT);
+  await test(cluster, a, b);
 }
 
 for (const kind of ["witness", "eip"] as const) {

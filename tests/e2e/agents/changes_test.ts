@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { newKey } from "../../kit/cluster.ts";
-import { allRun, answers, apply, command, failsOver, fileOf, freeAddress, logOf, seenBy, withFleet } from "./fleet.ts";
-import { allReady, answerOf } from "../../kit/waiting.ts";
+import { allRun, answers, apply, command, failsOver, fileOf, freeAddress, withFleet } from "./fleet.ts";
+import { allReady, answerOf } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
 
-const statusText = async (machine) => (await machine.baton("status", "--url", machine.statusUrl)).text;
+const statusText = async (machine) => (await machine.ask("status")).text;
 const pair = () => ({ server1: freeAddress(), server2: freeAddress() });
 
 Deno.test("changes: a server is added and another one removed while it runs; the new one takes over later", () =>
@@ -39,11 +39,11 @@ Deno.test("changes: a dead server is removed; when it returns with its old confi
     const [one, two, three] = await fleet.start({ ...servers, server3: freeAddress() });
     const lostNothing = fleet.watch(one);
     await three.kill();
-    await until("it is missed", async () => (await seenBy(one))?.view.servers[2].status === "offline");
+    await until("it is missed", async () => (await one.status())?.view.servers[2].status === "offline");
     await apply(one, fileOf(servers));
     await allRun([one, two], fileOf(servers));
     three.start();
-    await until("it knows", async () => /server3 was removed/.test(await logOf(three)));
+    await until("it knows", () => /server3 was removed/.test(three.log()));
     assert.equal(await answers(three), false);
     await lostNothing();
   }));
@@ -55,7 +55,7 @@ for (const option of ["--gone", "--without"]) {
       const [one, old] = await fleet.start(servers);
       const lostNothing = fleet.watch(one);
       await old.kill();
-      await until("it is missed", async () => (await seenBy(one))?.view.servers[1].status === "offline");
+      await until("it is missed", async () => (await one.status())?.view.servers[1].status === "offline");
 
       const text = fileOf({ ...servers, server2: freeAddress("127.0.0.2") });
       await apply(one, text, [option, "server2"]);
@@ -139,7 +139,7 @@ Deno.test("changes: a drop-in script that is not UTF-8 is refused with its encod
     await allRun([one, two], text);
     await save(two, "utf8");
     await apply(two, text);
-    await until("it is reported", async () => (await seenBy(two))?.file.others[0].dropIns?.["well.sh"] !== undefined);
+    await until("it is reported", async () => (await two.status())?.file.others[0].dropIns?.["well.sh"] !== undefined);
     await save(two, "latin1");
     assert.match(await apply(two, text, [], 1), problem);
   }));

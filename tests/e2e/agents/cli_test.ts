@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const VIP = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 
@@ -55,9 +55,8 @@ Deno.test("baton check prints the derived times and whether the extra vote preve
   assert.doesNotMatch(withWitness.out, /does not prevent split brain|Fencing\s+prevents\s+split\s+brain|baton witness/);
 });
 
-Deno.test("check, apply and run print the configuration's warnings with line numbers; check prints them right after its first line", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+Deno.test("check, apply and run print the configuration's warnings with line numbers; check prints them right after its first line", () =>
+  inDirectory(async (dir) => {
     const path = join(dir, "cluster.yaml");
     await Deno.writeTextFile(
       path,
@@ -94,66 +93,61 @@ groups:
     ]);
     assert.deepEqual([applied.status, warningsIn(applied.err)], [0, warnings], applied.err);
     assert.deepEqual([ran.status, warningsIn(ran.err)], [2, warnings], ran.err);
-  } finally {
-    await removeDirectory(dir);
-  }
-});
+  }));
 
-Deno.test("a wrong option is refused before an agent starts, and before an operation is requested", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const requests: string[] = [];
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
-    requests.push(request.url);
-    return Response.json({});
-  });
-  try {
-    const path = join(dir, "cluster.yaml");
-    await Deno.writeTextFile(
-      path,
-      `cluster: c
+Deno.test("a wrong option is refused before an agent starts, and before an operation is requested", () =>
+  inDirectory(async (dir) => {
+    const requests: string[] = [];
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
+      requests.push(request.url);
+      return Response.json({});
+    });
+    try {
+      const path = join(dir, "cluster.yaml");
+      await Deno.writeTextFile(
+        path,
+        `cluster: c
 key: baton.key
 state: state
 servers: { server1: { interconnect: 127.0.0.1 } }
 groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 `,
-    );
-    await Deno.writeTextFile(join(dir, "baton.key"), `${"ab".repeat(32)}\n`, { mode: 0o600 });
-    const ran = await baton(["run", "-c", path, "--server", "server1", "--status", "nonsense"]);
-    assert.equal(ran.status, 2, ran.err);
-    assert.match(ran.err, /--status nonsense: .*HOST:PORT/);
-    assert.deepEqual((await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name).sort(), [
-      "baton.key",
-      "cluster.yaml",
-    ]);
+      );
+      await Deno.writeTextFile(join(dir, "baton.key"), `${"ab".repeat(32)}\n`, { mode: 0o600 });
+      const ran = await baton(["run", "-c", path, "--server", "server1", "--status", "nonsense"]);
+      assert.equal(ran.status, 2, ran.err);
+      assert.match(ran.err, /--status nonsense: .*HOST:PORT/);
+      assert.deepEqual((await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name).sort(), [
+        "baton.key",
+        "cluster.yaml",
+      ]);
 
-    await Deno.mkdir(join(dir, "state"));
-    await Deno.writeTextFile(join(dir, "state", "operator.token"), "token\n");
-    const url = `http://127.0.0.1:${server.addr.port}`;
-    for (const wait of ["soon", "-1"]) {
-      const moved = await baton(["move", "g", "server1", "-c", path, "--url", url, `--wait=${wait}`]);
-      assert.equal(moved.status, 2, moved.err);
-      assert.match(moved.err, new RegExp(`--wait ${wait}: .*seconds`));
+      await Deno.mkdir(join(dir, "state"));
+      await Deno.writeTextFile(join(dir, "state", "operator.token"), "token\n");
+      const url = `http://127.0.0.1:${server.addr.port}`;
+      for (const wait of ["soon", "-1"]) {
+        const moved = await baton(["move", "g", "server1", "-c", path, "--url", url, `--wait=${wait}`]);
+        assert.equal(moved.status, 2, moved.err);
+        assert.match(moved.err, new RegExp(`--wait ${wait}: .*seconds`));
+      }
+      assert.deepEqual(requests, []);
+      assert.equal((await baton(["move", "g", "server1", "-c", path, "--url", url, "--wait", "0"])).status, 0);
+      assert.match(requests.join(), /\/api\/v1\/operations\/move$/);
+    } finally {
+      await server.shutdown();
     }
-    assert.deepEqual(requests, []);
-    assert.equal((await baton(["move", "g", "server1", "-c", path, "--url", url, "--wait", "0"])).status, 0);
-    assert.match(requests.join(), /\/api\/v1\/operations\/move$/);
-  } finally {
-    await server.shutdown();
-    await removeDirectory(dir);
-  }
-});
+  }));
 
-Deno.test("iam-policy and init name the option that supplies a missing value", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const nowhere = join(dir, "nothing");
-  const env = {
-    AWS_REGION: "",
-    AWS_DEFAULT_REGION: "",
-    AWS_CONFIG_FILE: nowhere,
-    AWS_SHARED_CREDENTIALS_FILE: nowhere,
-    AWS_EC2_METADATA_DISABLED: "true",
-  };
-  try {
+Deno.test("iam-policy and init name the option that supplies a missing value", () =>
+  inDirectory(async (dir) => {
+    const nowhere = join(dir, "nothing");
+    const env = {
+      AWS_REGION: "",
+      AWS_DEFAULT_REGION: "",
+      AWS_CONFIG_FILE: nowhere,
+      AWS_SHARED_CREDENTIALS_FILE: nowhere,
+      AWS_EC2_METADATA_DISABLED: "true",
+    };
     const [without, given, init] = await Promise.all([
       baton(["iam-policy", "-c", VIP]),
       baton(["iam-policy", "-c", VIP, "--account", "123456789012"]),
@@ -163,10 +157,7 @@ Deno.test("iam-policy and init name the option that supplies a missing value", a
     assert.ok(!given.err.includes("ACCOUNT"), given.err);
     assert.equal(init.status, 2);
     assert.match(init.err.trim(), /^error: .*--region \(explain 311\)$/);
-  } finally {
-    await removeDirectory(dir);
-  }
-});
+  }));
 
 Deno.test("baton simulate exits with 0 if the cluster survives the fault, 1 if it does not, and 2 for a wrong request", async () => {
   const [crash, cut, wrong] = await Promise.all([
@@ -180,9 +171,8 @@ Deno.test("baton simulate exits with 0 if the cluster survives the fault, 1 if i
   assert.match(wrong.err, /there is no server server9/);
 });
 
-Deno.test("an invalid configuration makes every command exit with 2 and print one line per problem, and starts no agent", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+Deno.test("an invalid configuration makes every command exit with 2 and print one line per problem, and starts no agent", () =>
+  inDirectory(async (dir) => {
     const path = join(dir, "cluster.yaml");
     const text = (await Deno.readTextFile(VIP)).replace("ip: 10.1.0.20", "ip: 10.1.0.20/24").replace(
       "timing:",
@@ -197,10 +187,7 @@ Deno.test("an invalid configuration makes every command exit with 2 and print on
       assert.match(lines[0]!, /cluster\.yaml:\d+:\d+: .*timming.*timing/);
       assert.match(lines[1]!, /failover1.*awsvip1\.ip: .*without a prefix length/);
     }
-  } finally {
-    await removeDirectory(dir);
-  }
-});
+  }));
 
 Deno.test("status without an agent exits with 1 and names the URL that it tried", async () => {
   const { status, err } = await baton(["status", "--url", "http://127.0.0.1:9"]);

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const SERVICE = fileURLToPath(new URL("./http_service.ts", import.meta.url));
 /** The time between two requests of the client, and the longest one may take, in milliseconds. */
@@ -48,7 +49,7 @@ export function countRequests(machine: Machine): () => Promise<{ sent: number; l
     while (!stopped) {
       counts.sent += 1;
       await request(port).catch(() => counts.lost += 1);
-      await new Promise((resolve) => setTimeout(resolve, EVERY_MS));
+      await sleep(EVERY_MS);
     }
   })();
   return async () => {

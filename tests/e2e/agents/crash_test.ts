@@ -1,5 +1,5 @@
 /** Resources without a configured monitor crash under real agents, and are soon restarted. */
-import { Pair } from "./pair.ts";
+import { openPair } from "./pair.ts";
 import { until } from "../../kit/wait.ts";
 
 /** A program that logs each start. Its `monitor` reads the command line, because a zombie has none. */
@@ -19,18 +19,18 @@ async function crashes(
   crash: (directory: string) => Promise<void>,
   isBack: (directory: string) => Promise<boolean>,
 ): Promise<void> {
-  const pair = await Pair.open(
+  await using pair = await openPair(
     "",
     "{ detection: 6s }",
     (directory) => `groups: { orders: { servers: [server1], resources: { app: { ${resource(directory)} } } } }`,
   );
-  const status = async () => (await pair.ask("server1", "status")).text;
+  const status = async () => (await pair.host("server1").ask("status")).answer;
   try {
     await Deno.writeTextFile(`${pair.directory}/program`, PROGRAM);
     await Deno.mkdir(`${pair.directory}/${SERVICES}`, { recursive: true });
     await Deno.writeTextFile(`${pair.directory}/${SERVICES}/db`, "stopped");
-    pair.start("server1");
-    pair.start("server2");
+    pair.host("server1").start();
+    pair.host("server2").start();
     await until("it has passed", async () => /appw +normal/.test(await status()), {
       describeFailure: status,
     });
@@ -43,8 +43,7 @@ async function crashes(
     });
     console.log(`it runs again after ${Math.round(performance.now() - startedMs)} ms`);
   } finally {
-    await pair.end("server1", "SIGTERM");
-    await pair.close();
+    await pair.host("server1").stop();
   }
 }
 

@@ -7,8 +7,9 @@ import { join } from "node:path";
 import { lacks } from "../../kit/needs.ts";
 import { callsIn } from "../../unit/docs_calls.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
-import { type ApplyCluster, until, withCluster } from "./apply_cluster.ts";
+import { type ApplyCluster, withCluster } from "./apply_cluster.ts";
 import { BATON } from "../../kit/baton.ts";
+import { until } from "../../kit/wait.ts";
 
 const PAGES = ["operating", "upgrading", "clients", "migrating"];
 
@@ -43,11 +44,11 @@ const NEEDS = {
   "server2 is lost with a frozen group": async (cluster: ApplyCluster) => {
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
     await carriedBy(cluster, "server2");
-    const { status, text } = await server2.baton("freeze", "failover1", "--url", server2.statusUrl);
+    const { status, text } = await server2.ask("freeze", "failover1");
     assert.equal(status, 0, text);
     await server2.powerOff();
     await until("server1 takes server2 for lost", async () => {
-      const seen = await cluster.seen(server1);
+      const seen = await server1.status();
       return seen?.view.servers.some(({ name, status }) => name === "server2" && status !== "online") === true;
     });
   },
@@ -58,7 +59,7 @@ const NEEDS = {
     await Promise.all([server1.stop(), server2.stop()]);
     await Deno.remove(join(server2.directory, "state"), { recursive: true });
     server2.start("--status", new URL(server1.statusUrl).host);
-    await until("server2 answers", async () => await cluster.seen(server1) !== null);
+    await until("server2 answers", async () => await server1.status() !== null);
   },
 };
 
@@ -105,7 +106,7 @@ const CHANGING: readonly (readonly [string, ...(keyof typeof NEEDS)[]])[] = [
 /** These run until somebody ends them: with SIGTERM, when they have done what they are for. */
 const LASTING: Readonly<Record<string, (cluster: ApplyCluster, printed: () => string) => Promise<boolean>>> = {
   "baton status --watch": (_, printed) => Promise.resolve(printed().includes("failover1")),
-  "baton run --no-power": async (cluster) => await cluster.seen(cluster.machine("server1")) !== null,
+  "baton run --no-power": async (cluster) => await cluster.machine("server1").status() !== null,
 };
 
 /** Returns the file of all servers. The status endpoint in it is that of server1; server2 has an option for its own. */
@@ -127,7 +128,7 @@ async function carriedBy(cluster: ApplyCluster, name: string): Promise<void> {
   await until(`${name} carries, and the other server is ready`, async () => {
     const group = (await machine.status())?.view.groups[0];
     if (group === undefined || group.servers.some(({ ready }) => !ready)) return false;
-    if (group.status !== "online") await machine.baton("move", "failover1", name, "--url", machine.statusUrl);
+    if (group.status !== "online") await machine.ask("move", "failover1", name);
     return group.status === "online";
   });
 }

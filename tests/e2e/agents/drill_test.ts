@@ -4,13 +4,12 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import { Lateness } from "../../../sandbox/demo/lateness.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { assertContains, contains, jsonLines } from "./facts.ts";
-import { allReady, answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 /** The tolerance: the probe runs every 100 ms, and the histories are exact to 100 ms. */
 const EXACT_MS = 200;
@@ -35,8 +34,7 @@ async function drill(machine: Machine, ...args: string[]): Promise<{ status: num
 }
 
 Deno.test("baton drill: for a move, a killed agent and an isolation, the servers report the outage that a client sees", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-drill-" });
-  const cluster = await DemoCluster.make("vip", directory);
+  await using cluster = await demoCluster("vip");
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const client = Deno.serve(
@@ -118,47 +116,39 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
   } finally {
     clearInterval(polling);
     await client.shutdown();
-    await cluster.close();
-    await removeDirectory(directory);
   }
 });
 
 Deno.test("baton drill: with consent, the fence powers off the active server", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-drill-" });
-  const cluster = await DemoCluster.make("vip", directory);
+  await using cluster = await demoCluster("vip");
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const { servers } = cluster.topology;
   const own = servers.map(({ name, instanceId }) => `    ${name}: { instance: ${instanceId} }`).join("\n");
-  try {
-    for (const machine of cluster.machines) {
-      const path = join(machine.directory, "cluster.yaml");
-      const fence = `\nfence:\n  type: aws-stop\n  pollInterval: 200ms\n  individually:\n${own}\n`;
-      await Deno.writeTextFile(path, await Deno.readTextFile(path) + fence);
-      machine.start();
-    }
-    cluster.observer.start();
-    await ensureActiveOn(server1, [server2], cluster.observer);
-    await until("both are ready", async () => await allReady(server1) && await allReady(server2));
-    const refused = await drill(server2, "--how", "agent");
-    assert.equal(refused.status, 1);
-    assert.match(refused.text.replaceAll(/\s+/g, " "), /server1.*\bfence\b.*--consent-power/);
-    assert.ok(await online(server1));
-
-    const { status, text } = await drill(server2, "--how", "power", "--consent-power", "--json");
-    assert.equal(status, 0, text);
-    const result = JSON.parse(text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1));
-    assertContains(result, {
-      passed: true,
-      carrier: "server1",
-      fencing: { confirmed: true },
-      story: { from: { server: "server1" }, to: { server: "server2" }, drill: { how: "power" } },
-    });
-    assert.ok(result.limitMs < result.promisedMs, "the limit comes from the group's recent times");
-    assert.equal(server1.pid, undefined, "the machine is off");
-    assert.ok(await online(server2));
-    assert.equal(cluster.observer.overlaps, 0);
-  } finally {
-    await cluster.close();
-    await removeDirectory(directory);
+  for (const machine of cluster.machines) {
+    const path = join(machine.directory, "cluster.yaml");
+    const fence = `\nfence:\n  type: aws-stop\n  pollInterval: 200ms\n  individually:\n${own}\n`;
+    await Deno.writeTextFile(path, await Deno.readTextFile(path) + fence);
+    machine.start();
   }
+  cluster.observer.start();
+  await ensureActiveOn(server1, [server2], cluster.observer);
+  await until("both are ready", async () => await allReady(server1) && await allReady(server2));
+  const refused = await drill(server2, "--how", "agent");
+  assert.equal(refused.status, 1);
+  assert.match(refused.text.replaceAll(/\s+/g, " "), /server1.*\bfence\b.*--consent-power/);
+  assert.ok(await online(server1));
+
+  const { status, text } = await drill(server2, "--how", "power", "--consent-power", "--json");
+  assert.equal(status, 0, text);
+  const result = JSON.parse(text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1));
+  assertContains(result, {
+    passed: true,
+    carrier: "server1",
+    fencing: { confirmed: true },
+    story: { from: { server: "server1" }, to: { server: "server2" }, drill: { how: "power" } },
+  });
+  assert.ok(result.limitMs < result.promisedMs, "the limit comes from the group's recent times");
+  assert.equal(server1.pid, undefined, "the machine is off");
+  assert.ok(await online(server2));
+  assert.equal(cluster.observer.overlaps, 0);
 });

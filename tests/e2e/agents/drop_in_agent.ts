@@ -3,7 +3,6 @@
  * the agent's thread is blocked.
  */
 import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
-import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { MonitorRunner } from "../../../core/agent/monitors/monitor_runner.ts";
@@ -17,8 +16,8 @@ import type { PluginKind } from "../../../core/plugin/contract.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "../../../core/plugin/settings.ts";
 import { setEnv } from "../../integration/environment/variables.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const HEARTBEAT_MS = 200;
 const QUIET = { debug: () => {}, info: () => {}, warn: () => {} };
@@ -46,20 +45,20 @@ export class DropInAgent {
     work: (agent: DropInAgent) => Promise<void>,
     parts: Partial<DropInsParts> = {},
   ): Promise<void> {
-    const directory = await Deno.makeTempDir({ prefix: "baton-dropins-" });
-    // As in an agent, the hosts find the mock machine through their environment.
-    const restore = setEnv({ [SANDBOX_VARIABLE]: join(directory, "machine") });
-    const agent = new DropInAgent(directory, await createOs(), parts);
-    try {
-      await Deno.mkdir(join(directory, "plugins"));
-      for (const [name, text] of Object.entries(files)) await agent.write(name, text);
-      await work(agent);
-    } finally {
-      await agent.dropIns.close();
-      agent.contexts.close();
-      restore();
-      await removeDirectory(directory);
-    }
+    await inDirectory(async (directory) => {
+      // As in an agent, the hosts find the mock machine through their environment.
+      const restore = setEnv({ [SANDBOX_VARIABLE]: join(directory, "machine") });
+      const agent = new DropInAgent(directory, await createOs(), parts);
+      try {
+        await Deno.mkdir(join(directory, "plugins"));
+        for (const [name, text] of Object.entries(files)) await agent.write(name, text);
+        await work(agent);
+      } finally {
+        await agent.dropIns.close();
+        agent.contexts.close();
+        restore();
+      }
+    });
   }
 
   write(name: string, text: string): Promise<void> {
@@ -132,17 +131,4 @@ export async function latenessDuring(work: () => Promise<void>): Promise<number>
   } finally {
     clearInterval(timer);
   }
-}
-
-/** Waits until `holds` is true, which can take a while on a busy machine. */
-export async function eventually(
-  what: string,
-  holds: () => boolean | Promise<boolean>,
-  withinMs = 60_000,
-): Promise<void> {
-  for (const untilMs = performance.now() + withinMs; performance.now() < untilMs;) {
-    if (await holds()) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  assert.fail(`not within ${withinMs} ms: ${what}`);
 }

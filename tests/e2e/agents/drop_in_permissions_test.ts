@@ -6,8 +6,9 @@ import { killMarked } from "../../../core/os/marked_processes.ts";
 import { activateContext } from "../../../core/plugin/context.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
 import { setEnv } from "../../integration/environment/variables.ts";
-import { DropInAgent, eventually } from "./drop_in_agent.ts";
+import { DropInAgent } from "./drop_in_agent.ts";
 import { ON_WINDOWS, SHELL, shellText } from "./system.ts";
+import { until } from "../../kit/wait.ts";
 
 const check = (body: string, before = "") =>
   `${before}\nexport default { kind: "monitor", description: "Checks.", options: {}, async check(context) {
@@ -86,7 +87,7 @@ Deno.test(
         // Resolves when the host has exited, along with everything that exits with it.
         await agent.dropIns.close();
         await Deno.writeTextFile(file, "");
-        await eventually("it writes on", async () => (await Deno.readTextFile(file)).length > 10);
+        await until("it writes on", async () => (await Deno.readTextFile(file)).length > 10, { withinMs: 60_000 });
       } finally {
         try {
           Deno.kill(daemon, "SIGKILL");
@@ -137,7 +138,9 @@ Deno.test("an untrusted import of a drop-in is refused before it runs, also when
     await agent.load("later", "monitor", settings);
     agent.dropIns.watch(50);
     await agent.write("later.js", `import "./theirs.js";\n${healthy}`);
-    await eventually("the new version is refused", () => agent.notes.some(({ kind }) => kind === "drop-in-outdated"));
+    await until("the new version is refused", () => agent.notes.some(({ kind }) => kind === "drop-in-outdated"), {
+      withinMs: 60_000,
+    });
     assert.equal(await Deno.stat(ran).catch(() => "never"), "never", "theirs.js has run");
   }, { trust });
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { DropInAgent, eventually } from "./drop_in_agent.ts";
+import { DropInAgent } from "./drop_in_agent.ts";
+import { until } from "../../kit/wait.ts";
 
 const WATCH_MS = 100;
 
@@ -14,10 +15,10 @@ function waitForMessage(
   plugin: Awaited<ReturnType<DropInAgent["load"]>>,
   message: string,
 ): Promise<void> {
-  return eventually(`a check says ${message}`, async () => {
+  return until(`a check says ${message}`, async () => {
     const verdict = await agent.check(plugin as never, 2_000, { size: 3 });
     return verdict.message === message;
-  });
+  }, { withinMs: 60_000 });
 }
 
 Deno.test("an edited drop-in and its imports are used without a restart; a check in flight finishes with the old version", async () => {
@@ -83,7 +84,7 @@ for (const [what, text, reason] of bad) {
       agent.dropIns.watch(WATCH_MS);
       await waitForMessage(agent, mine, "old");
       await agent.write("mine.js", text);
-      await eventually("it is told", () => agent.dropIns.states()[0]!.outdated !== null);
+      await until("it is told", () => agent.dropIns.states()[0]!.outdated !== null, { withinMs: 60_000 });
       assert.match(agent.dropIns.states()[0]!.outdated!, reason);
       assert.equal(agent.notes.at(-1)!.kind, "drop-in-outdated");
       await waitForMessage(agent, mine, "old");

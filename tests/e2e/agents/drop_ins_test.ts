@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { activatingFor, mustHoldProgram, watchPrograms } from "../../../core/os/programs.ts";
 import { createContext, fenceContext } from "../../../core/plugin/context.ts";
-import { DropInAgent, eventually } from "./drop_in_agent.ts";
+import { DropInAgent } from "./drop_in_agent.ts";
 import { SHELL, shellText, SYSTEM_FILE } from "./system.ts";
-import { exists } from "../../kit/waiting.ts";
+import { exists } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 /** A check with this body. */
 const monitor = (body: string, options = "{}", before = "") =>
@@ -49,7 +50,7 @@ Deno.test("a drop-in that spins is moved to its own process; the others in its p
     const spinner = await agent.load("spinner", "monitor");
     const verdict = await agent.check(spinner, 400, { spin: "now" });
     assert.equal(verdict.status, "unknown");
-    await eventually("it is alone", () => agent.dropIns.states().every(({ alone }) => alone));
+    await until("it is alone", () => agent.dropIns.states().every(({ alone }) => alone), { withinMs: 60_000 });
     assert.deepEqual(await agent.check(a, 30_000), { status: "normal", message: "fine" });
     assert.deepEqual(await agent.check(spinner, 30_000), { status: "normal", message: "fine" });
     const [stateOfA, state] = agent.dropIns.states();
@@ -73,7 +74,7 @@ Deno.test("an unidentified spinning drop-in is found by bisecting those with cal
       await Promise.all(
         names.map((name) => agent.check(plugins.get(name)!, 300, name === "d" ? { spin: "late" } : {})),
       );
-      await new Promise((resolve) => setTimeout(resolve, 800));
+      await sleep(800);
     }
     assert.ok(alone("d"), `after ${rounds} rounds`);
     for (const name of names.filter((each) => each !== "d")) {
@@ -90,7 +91,7 @@ Deno.test("a drop-in whose call never returns is moved without failing another d
     const [slowly, nothing] = [await agent.load("slow", "monitor"), await agent.load("never", "monitor")];
     const working = agent.check(slowly, 30_000);
     assert.equal((await agent.check(nothing, 200)).code, 6);
-    await eventually("it is alone", () => agent.dropIns.states().every(({ alone }) => alone));
+    await until("it is alone", () => agent.dropIns.states().every(({ alone }) => alone), { withinMs: 60_000 });
     assert.deepEqual(await working, { status: "normal", message: "slow" });
   });
 });
@@ -100,7 +101,7 @@ Deno.test("a drop-in that modifies a shared prototype is moved to its own proces
   await DropInAgent.with({ "a.js": FINE, "polluter.js": polluter }, async (agent) => {
     const [a, bad] = [await agent.load("a", "monitor"), await agent.load("polluter", "monitor")];
     await agent.check(bad, 2_000);
-    await eventually("it is alone", () => agent.dropIns.states().every(({ alone }) => alone));
+    await until("it is alone", () => agent.dropIns.states().every(({ alone }) => alone), { withinMs: 60_000 });
     assert.match(agent.dropIns.states()[1]!.misdeed!.reason, /modified Array\.prototype\.map\b/);
     assert.equal((await agent.check(a, 30_000)).status, "normal");
   });
@@ -294,7 +295,7 @@ Deno.test("a host exits with its agent, also while its code spins", async () => 
       const pid = Number(new TextDecoder().decode(value));
       assert.ok(pid > 1 && exists(pid));
       child.kill("SIGKILL");
-      await eventually("the host has ended", () => !exists(pid));
+      await until("the host has ended", () => !exists(pid), { withinMs: 60_000 });
     } finally {
       await reader.cancel();
       await child.status;

@@ -4,13 +4,14 @@ import { join } from "node:path";
 import { contains } from "./facts.ts";
 import { until } from "../../kit/wait.ts";
 import { editTest, NAMES, newPorts } from "./edit_site.ts";
+import { replyOf } from "../../kit/agents.ts";
 
 editTest("a rename takes effect only when all servers have restarted with it", async (site, active, standby) => {
   const text = site.file({ group: "shop" });
   await site.write(text);
   await site.restart(standby);
   await site.all("the standby waits", ({ file }) => file.waits?.servers?.join() === active.name, [standby]);
-  const { text: output } = await site.baton(standby, "status");
+  const { text: output } = await standby.ask("status");
   assert.match(output.replaceAll(/\s+/g, " "), new RegExp(`WARNING.*${active.name}`));
   assert.deepEqual([site.active, site.starts], [active, 1]);
   await site.restart(active);
@@ -75,7 +76,7 @@ editTest(
   "reload on all servers at once changes the cluster once, ships a script, and stops nothing",
   async (site, active, standby) => {
     const reload = async () => {
-      const all = await Promise.all(site.machines.map((machine) => site.baton(machine, "reload", "--json")));
+      const all = await Promise.all(site.machines.map((machine) => machine.ask("reload", "--json")));
       for (const { status, text } of all) assert.equal(status, 0, text);
       return all.map(({ answer }) => JSON.parse(answer).changed).sort();
     };
@@ -84,7 +85,7 @@ editTest(
     await Deno.mkdir(join(active.directory, "plugins"));
     await site.write('echo "at most $BATON_OPTION_MOST"; echo more\n', [active], "plugins/mine.sh");
     await site.write(site.file({ more: monitor("1s") }), [active]);
-    assert.equal((await site.baton(active, "reload")).status, 0);
+    assert.equal((await active.ask("reload")).status, 0);
     await site.all("the script runs", ({ checks }) => checks.lag?.verdict.message === "at most 010");
 
     const text = site.file({ more: monitor("2s") });
@@ -96,7 +97,7 @@ editTest(
     await site.write("echo changed\n", [standby], "plugins/mine.sh");
     await until(
       "the difference is reported",
-      async () => /"drop-ins-differ"/.test((await site.baton(active, "status", "--json")).answer),
+      async () => /"drop-ins-differ"/.test((await active.ask("status", "--json")).answer),
     );
     await Deno.remove(join(standby.directory, "plugins"), { recursive: true });
     await site.restart(standby);
@@ -106,7 +107,7 @@ editTest(
 );
 
 editTest("curl gets the text of the status, a short summary, and the main routes", async (_site, active, standby) => {
-  const get = async (path) => await (await fetch(`${standby.statusUrl}${path}`)).text();
+  const get = async (path) => (await replyOf(standby, path)).text;
   await until("all is well", async () => (await get("/")).startsWith("edits: OK"));
   assert.match(await get("/"), new RegExp(`^web +online +${active.name} .*${standby.name}$`, "m"));
   const summary = await get("/api/v1/summary");

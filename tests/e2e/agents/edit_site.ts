@@ -7,6 +7,8 @@ import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { Cluster } from "../../kit/cluster.ts";
 import { loopback } from "../../kit/loopback.ts";
 import { until } from "../../kit/wait.ts";
+import { fileDigest } from "../../kit/agents.ts";
+import { rejectUnknown } from "../../kit/unknown_options.ts";
 
 export const NAMES = ["server1", "server2"];
 export const newPorts = () => Object.fromEntries([...NAMES, "server3", "server4"].map((name) => [name, freePort()]));
@@ -21,7 +23,8 @@ class Site {
     return this.kit.hosts;
   }
 
-  file({ group = "web", bucket = "votes-one", ports = this.ports, servers = NAMES, more = "" } = {}) {
+  file({ group = "web", bucket = "votes-one", ports = this.ports, servers = NAMES, more = "", ...unknown } = {}) {
+    rejectUnknown(unknown);
     const sh = (line) => JSON.stringify(["sh", "-c", `cd ${this.kit.directory}; ${line}`]);
     return `cluster: edits
 state: state
@@ -52,10 +55,6 @@ ${more}`;
     return Deno.readTextFileSync(join(this.kit.directory, "starts")).length;
   }
 
-  baton(machine, ...args) {
-    return machine.baton(...args, "--url", machine.statusUrl);
-  }
-
   async restart(...machines) {
     await Promise.all(machines.map((machine) => machine.stop()));
     for (const machine of machines) machine.start();
@@ -71,7 +70,7 @@ ${more}`;
 
   /** Waits until all servers run this configuration, have stored it, and its group is online. */
   async runs(text) {
-    const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
+    const digest = fileDigest(text);
     await this.all("all run the file", ({ file, view }) =>
       file.running === digest && file.digest === digest &&
       view.groups.some(({ servers }) =>
@@ -89,15 +88,13 @@ export function editTest(name, work) {
   Deno.test(`edit in place: ${name}`, async () => {
     const kit = await Cluster.on(loopback);
     const sandbox = await startSandbox(vipTopology(), { buckets: ["votes-one", "votes-two"] });
+    kit.cleanup.defer(() => sandbox.close());
     const site = new Site(kit);
     await kit.run(async () => {
       for (const name of NAMES) (await kit.add(name, site.file(), { env: sandbox.env(name) })).start();
       await site.runs(site.file());
       await work(site, site.active, site.machines.find((one) => one !== site.active), sandbox);
       assert.equal(existsSync(join(kit.directory, "twice")), false, "the service ran on two servers");
-    }, async () => {
-      await Promise.all(site.machines.map((machine) => machine.stop()));
-      await sandbox.close();
     });
   });
 }

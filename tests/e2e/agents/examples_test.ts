@@ -8,9 +8,9 @@ import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
 import mount from "../../../examples/plugins/mount.ts";
 import postgresPing from "../../../examples/plugins/postgres-ping.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { createBench } from "../../integration/conformance/bench.ts";
 import { succeeds } from "../../kit/needs.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** The programs of the newest PostgreSQL of Debian; undefined where none is installed. */
 function serverPrograms(): string | undefined {
@@ -42,51 +42,52 @@ Deno.test({
   ignore: programs === undefined,
   fn: async () => {
     const uid = Deno.uid() === 0 ? NOBODY : undefined;
-    const directory = await Deno.makeTempDir({ prefix: "baton-pg-" });
-    const data = join(directory, "data");
-    await Deno.chmod(directory, 0o777);
-    const port = freePort();
-    const control = (...args: string[]) => run([join(programs!, "pg_ctl"), "-D", data, "-w", "-t", "20", ...args], uid);
-    await using bench = await createBench();
-    const check = (more: Record<string, unknown> = {}) => {
-      const options = { host: "127.0.0.1", port, user: "tester", database: "postgres", role: "any", program: "psql" };
-      const context = bench.context({ ...options, connectTimeout: 2_000, ...more }, {
-        signal: AbortSignal.timeout(15_000),
-      });
-      return (postgresPing as unknown as MonitorPlugin).check(context);
-    };
-    let runs = false;
-    try {
-      await run([join(programs!, "initdb"), "-D", data, "-U", "tester", "-A", "trust", "--no-sync"], uid);
-      const settings = `-c listen_addresses=127.0.0.1 -p ${port} -k ${directory} -c fsync=off`;
-      await control("-l", join(directory, "log"), "-o", settings, "start");
-      runs = true;
-      const well = await check({ role: "primary" });
-      assert.deepEqual([well.status, well.message], ["normal", `PostgreSQL at 127.0.0.1:${port} responds as primary`]);
-      assert.ok(well.measurements!.queryMs! > 0);
-      assert.match((await check({ role: "standby" })).message, /is a primary, not the standby/);
-      const denied = await check({ user: "stranger" });
-      assert.deepEqual([denied.status, denied.code], ["unknown", 5], denied.message);
-      await control("-m", "immediate", "stop");
-      runs = false;
-      const gone = await check();
-      assert.deepEqual([gone.status, gone.code], ["error", 5], gone.message);
-    } finally {
-      if (runs) await control("-m", "immediate", "stop").catch(() => {});
-      await removeDirectory(directory);
-    }
+    return await inDirectory(async (directory) => {
+      const data = join(directory, "data");
+      await Deno.chmod(directory, 0o777);
+      const port = freePort();
+      const control = (...args: string[]) =>
+        run([join(programs!, "pg_ctl"), "-D", data, "-w", "-t", "20", ...args], uid);
+      await using bench = await createBench();
+      const check = (more: Record<string, unknown> = {}) => {
+        const options = { host: "127.0.0.1", port, user: "tester", database: "postgres", role: "any", program: "psql" };
+        const context = bench.context({ ...options, connectTimeout: 2_000, ...more }, {
+          signal: AbortSignal.timeout(15_000),
+        });
+        return (postgresPing as unknown as MonitorPlugin).check(context);
+      };
+      let runs = false;
+      try {
+        await run([join(programs!, "initdb"), "-D", data, "-U", "tester", "-A", "trust", "--no-sync"], uid);
+        const settings = `-c listen_addresses=127.0.0.1 -p ${port} -k ${directory} -c fsync=off`;
+        await control("-l", join(directory, "log"), "-o", settings, "start");
+        runs = true;
+        const well = await check({ role: "primary" });
+        assert.deepEqual([well.status, well.message], [
+          "normal",
+          `PostgreSQL at 127.0.0.1:${port} responds as primary`,
+        ]);
+        assert.ok(well.measurements!.queryMs! > 0);
+        assert.match((await check({ role: "standby" })).message, /is a primary, not the standby/);
+        const denied = await check({ user: "stranger" });
+        assert.deepEqual([denied.status, denied.code], ["unknown", 5], denied.message);
+        await control("-m", "immediate", "stop");
+        runs = false;
+        const gone = await check();
+        assert.deepEqual([gone.status, gone.code], ["error", 5], gone.message);
+      } finally {
+        if (runs) await control("-m", "immediate", "stop").catch(() => {});
+      }
+    });
   },
 });
 
 /** Whether this machine lets us mount at all: containers often don't. */
 async function mayMount(): Promise<boolean> {
   if (Deno.build.os !== "linux" || Deno.uid() !== 0) return false;
-  const directory = await Deno.makeTempDir({ prefix: "baton-mount-" });
-  try {
+  return await inDirectory(async (directory) => {
     return await succeeds("mount", "-t", "tmpfs", "baton-trial", directory) && await succeeds("umount", directory);
-  } finally {
-    await Deno.remove(directory);
-  }
+  });
 }
 
 Deno.test({

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 async function baton(args: string[], env: Record<string, string> = {}) {
   const { code, stdout, stderr } = await batonCommand(args, {
@@ -16,8 +16,7 @@ Deno.test({
   name: "an agent that lacks a system program reports it with a code that baton explain knows",
   ignore: Deno.build.os !== "linux",
   async fn() {
-    const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-    try {
+    await inDirectory(async (dir) => {
       const path = join(dir, "cluster.yaml");
       await Deno.writeTextFile(
         path,
@@ -31,8 +30,6 @@ groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"]
       assert.equal(code, "99", err);
       const { out } = await baton(["explain", code!]);
       assert.match(out, /program.*missing.*PATH/);
-    } finally {
-      await removeDirectory(dir);
-    }
+    });
   },
 });

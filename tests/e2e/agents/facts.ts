@@ -4,7 +4,6 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { inspect, isDeepStrictEqual } from "node:util";
 
 /** Expected fields. A nested object lists only the fields that matter, and a regular expression matches a string. */
@@ -33,9 +32,4 @@ export function assertContains(value: unknown, facts: Facts): void {
 /** Parses one JSON value per line. A last line without a line break may be half written, and is left out. */
 export function jsonLines(text: string): Facts[] {
   return text.split("\n").slice(0, -1).map((line) => JSON.parse(line));
-}
-
-/** Returns the journal of the server whose files are in `directory`. */
-export async function journalIn(directory: string): Promise<Facts[]> {
-  return jsonLines(await Deno.readTextFile(join(directory, "state", "journal.jsonl")));
 }

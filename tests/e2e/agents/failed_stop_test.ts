@@ -47,7 +47,7 @@ groups:
   const forgetCalls = () => Deno.writeTextFileSync(path("calls"), "");
   const powerFile = ({ directory }: Machine) => join(directory, "machine", "power");
   const run = async (machine: Machine, ...args: string[]) => {
-    const { status, text } = await machine.baton(...args, "--url", machine.statusUrl);
+    const { status, text } = await machine.ask(...args);
     assert.equal(status, 0, text);
     return text.replaceAll(/\s+/g, " ");
   };
@@ -72,11 +72,11 @@ groups:
       `${machine.name} quotes the script`,
       async () =>
         /CRITICAL: added is blocked.*still fails.*status 5: typo is missing/
-          .test((await machine.baton("status", "--url", machine.statusUrl)).text.replaceAll(/\s+/g, " ")),
+          .test((await machine.ask("status")).text.replaceAll(/\s+/g, " ")),
     );
   const reportsBlock = (machine: Machine, because: string) =>
     wait(`${machine.name} reports a block: ${because}`, async () => {
-      const { answer } = await machine.baton("status", "--json", "--url", machine.statusUrl);
+      const { answer } = await machine.ask("status", "--json");
       return answer.includes('"group-blocked"') && answer.includes(`"${because}"`);
     });
   const step = async (name: string, work: () => Promise<void>) => {
@@ -126,7 +126,7 @@ groups:
     await step("after an operator's stop, an established resource blocks its group too", async () => {
       const [active, standby] = await find("added", "online");
       await Deno.remove(path("app.conf"));
-      const { status, text } = await active.baton("stop", "added", "--url", active.statusUrl);
+      const { status, text } = await active.ask("stop", "added");
       assert.equal(status, 1, text);
       await reportsBlock(standby, "stopped");
       await run(standby, "unblock", "added", "--yes");
@@ -145,14 +145,14 @@ groups:
       }
       forgetCalls();
       await Deno.remove(path("app.conf"));
-      await active.baton("move", "added", standby.name, "--wait", "0", "--url", active.statusUrl);
+      await active.ask("move", "added", standby.name, "--wait", "0");
       await reportsBlock(standby, "still-serves");
       await Deno.writeTextFile(path("broken"), "");
       await wait("the machine is off", () => existsSync(powerFile(active)) && active.pid === undefined);
       await find("old", "online");
       assert.deepEqual(calls(/ db /), [`${active.name} db stop`, `${standby.name} db start`]);
       assert.match(
-        await Deno.readTextFile(join(active.directory, "agent.log")),
+        active.log(),
         /graceful stop of old[^]*Released old/,
       );
       await Deno.writeTextFile(path("app.conf"), "");
@@ -160,13 +160,15 @@ groups:
       await Deno.remove(powerFile(active));
       active.start();
       await wait("the agent is back", async () => (await groupOn(active, "old"))?.carrier === standby.name);
-      const why = JSON.parse((await active.baton("why", "--json", "--url", active.statusUrl)).answer);
-      const journal = await standby.baton("journal", "--all", "--json", "--url", standby.statusUrl);
+      const why = JSON.parse((await active.ask("why", "--json")).answer);
+      const journal = await standby.ask("journal", "--all", "--json");
       for (const reasons of [why.powerActions, jsonLines(journal.answer).map(({ event }) => event.reason)]) {
         const action = reasons.find((reason) => reason?.kind === "power-action");
         assertContains(action, { me: active.name, action: "shutdown" });
         assert.match(JSON.stringify(action.why), /status 5: app\.conf is missing/);
       }
     });
-  }, () => Promise.resolve());
+    // A graceful stop would wait for the resources that can't be stopped.
+    for (const machine of machines) await machine.kill();
+  });
 });

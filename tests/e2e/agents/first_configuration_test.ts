@@ -21,7 +21,7 @@ ${resource("app")}`;
   // One server of three never has a quorum, so nothing is committed for as long as the test needs.
   const machine = await kit.add("server1", first);
   const write = (text: string, name = "cluster.yaml") => Deno.writeTextFile(join(machine.directory, name), text);
-  const baton = (...args: string[]) => machine.baton(...args, "--url", machine.statusUrl);
+  const baton = (...args: string[]) => machine.ask(...args);
   const changedKeys = async (file: string) => {
     const { status, text, answer } = await baton("apply", join(machine.directory, file), "--dry-run", "--json");
     assert.equal(status, 0, text);
@@ -50,5 +50,5 @@ ${resource("app")}`;
     await until("the agent answers again", async () => Boolean(await machine.status()));
     assert.equal(await changedKeys("cluster.yaml"), "[]");
     assert.match(JSON.stringify((await machine.status()).view.groups), /frontend/);
-  }, () => machine.stop());
+  });
 });

@@ -3,18 +3,17 @@
  * its client.
  */
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Machine } from "../../../sandbox/demo/machine.ts";
+import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { Cluster } from "../../kit/cluster.ts";
-import { loopback } from "../../kit/loopback.ts";
-import type { Seen } from "./apply_cluster.ts";
+import { loopback, type LoopbackCluster } from "../../kit/loopback.ts";
 import { request } from "./counted_requests.ts";
-import { allReady, ensureActiveOn } from "../../kit/waiting.ts";
-import { until } from "../../kit/wait.ts";
+import { allReady, ensureActiveOn, fileDigest } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
+import { rejectUnknown } from "../../kit/unknown_options.ts";
 
 const SERVICE = fileURLToPath(new URL("./http_service.ts", import.meta.url));
 const SERVE = 'cd "$BATON_SANDBOX"; "$0" run -A -q "$1" port </dev/null >/dev/null 2>&1 & echo $! >pid';
@@ -30,7 +29,11 @@ export function freeAddress(host = "127.0.0.1"): string {
   return `${host}:${freePort()}`;
 }
 
-export function fileOf(servers: Servers, { timing = "{ detection: 6s }", group = "", more = "" } = {}): string {
+export function fileOf(
+  servers: Servers,
+  { timing = "{ detection: 6s }", group = "", more = "", ...unknown } = {},
+): string {
+  rejectUnknown(unknown);
   return `cluster: fleet
 state: state
 timing: ${timing}
@@ -46,14 +49,12 @@ ${more}`;
 }
 
 export class Fleet {
-  readonly #clients: (() => Promise<unknown>)[] = [];
-
-  constructor(private readonly kit: Cluster<Machine>, readonly sandbox: Sandbox) {}
+  constructor(private readonly kit: LoopbackCluster, readonly sandbox: Sandbox) {}
 
   /** Makes a new machine for a server. Its agent does not run yet. */
-  async add(name: string, text: string, { key = this.kit.key, ip = "", env = {} } = {}): Promise<Machine> {
+  async add(name: string, text: string, { ip = "", env = {}, ...more } = {}): Promise<Machine> {
     const mac = `02:00:00:00:00:0${this.kit.hosts.length}`;
-    const machine = await this.kit.add(name, text, { key, mac, env: { ...this.sandbox.env(name), ...env } });
+    const machine = await this.kit.add(name, text, { ...more, mac, env: { ...this.sandbox.env(name), ...env } });
     if (ip) await Deno.writeTextFile(join(machine.directory, "machine", "nics", "eth0", "addresses", ip), "");
     return machine;
   }
@@ -81,22 +82,16 @@ export class Fleet {
     const asking = (async () => {
       for (; isRunning; counts.sent += 1) {
         if (!await answers(activeServer)) counts.lost += 1;
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        await sleep(20);
       }
     })();
     const end = () => (isRunning = false, asking);
-    this.#clients.push(end);
+    this.kit.cleanup.defer(end);
     return async () => {
       await end();
       assert.ok(counts.sent > 0);
       assert.equal(counts.lost, 0, `of ${counts.sent} requests`);
     };
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#clients.map((end) => end()));
-    await Promise.all(this.kit.hosts.map((machine) => machine.stop()));
-    await this.sandbox.close();
   }
 }
 
@@ -104,17 +99,9 @@ export async function answers({ directory }: Machine): Promise<boolean> {
   return await Deno.readTextFile(join(directory, "machine", "port")).then(request).then(() => true, () => false);
 }
 
-export async function seenBy(machine: Machine): Promise<Seen | null> {
-  return await machine.status() as unknown as Seen | null;
-}
-
-export async function logOf({ directory }: Machine): Promise<string> {
-  return await Deno.readTextFile(join(directory, "agent.log")).catch(() => "");
-}
-
 /** Runs a command against the agent of a machine, and asserts its exit status. */
 export async function command(machine: Machine, words: string[], wanted = 0): Promise<string> {
-  const { status, text } = await machine.baton(...words, "--url", machine.statusUrl);
+  const { status, text } = await machine.ask(...words);
   assert.equal(status, wanted, text);
   return text;
 }
@@ -126,10 +113,10 @@ export async function apply(machine: Machine, text: string, options: string[] = 
 }
 
 export async function allRun(machines: readonly Machine[], text: string): Promise<void> {
-  const digest = createHash("sha256").update(text).digest("hex");
+  const digest = fileDigest(text);
   await until(
     "all run the file",
-    async () => (await Promise.all(machines.map(seenBy))).every((seen) => seen?.file.running === digest),
+    async () => (await Promise.all(machines.map((one) => one.status()))).every((seen) => seen?.file.running === digest),
   );
 }
 
@@ -143,5 +130,6 @@ export async function failsOver(activeServer: Machine, successor: Machine): Prom
 export async function withFleet(work: (fleet: Fleet) => Promise<void>): Promise<void> {
   const kit = await Cluster.on(loopback);
   const fleet = new Fleet(kit, await startSandbox(vipTopology({ servers: NAMES }), { buckets: [BUCKET] }));
-  await kit.run(() => work(fleet), () => fleet.close());
+  kit.cleanup.defer(() => fleet.sandbox.close());
+  await kit.run(() => work(fleet));
 }

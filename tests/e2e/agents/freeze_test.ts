@@ -4,15 +4,15 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
+import type { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import type { Times } from "../../../sandbox/demo/times.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { countRequests, serveHttp } from "./counted_requests.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
-import { allReady, ensureActiveOn, online } from "../../kit/waiting.ts";
-import { until } from "../../kit/wait.ts";
+import { allReady, ensureActiveOn, online } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 /** Longer than the detection time, by which another server would take a group over, in milliseconds. */
 const AWAY_MS = 8_000;
@@ -21,22 +21,16 @@ async function onCluster(
   work: (cluster: DemoCluster, one: Machine, two: Machine) => Promise<void>,
   times?: Times,
 ): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-freeze-" });
-  const cluster = await DemoCluster.make("vip", directory, undefined, times);
+  await using cluster = await demoCluster("vip", { times });
   const [one, two] = cluster.machines as [Machine, Machine];
-  try {
-    for (const machine of cluster.machines) await serveHttp(machine);
-    cluster.observer.start();
-    one.start();
-    two.start();
-    await ensureActiveOn(one, [two], cluster.observer);
-    await until("server2 could take over", () => allReady(two));
-    await work(cluster, one, two);
-    assert.equal(cluster.observer.overlaps, 0);
-  } finally {
-    await cluster.close();
-    await removeDirectory(directory);
-  }
+  for (const machine of cluster.machines) await serveHttp(machine);
+  cluster.observer.start();
+  one.start();
+  two.start();
+  await ensureActiveOn(one, [two], cluster.observer);
+  await until("server2 could take over", () => allReady(two));
+  await work(cluster, one, two);
+  assert.equal(cluster.observer.overlaps, 0);
 }
 
 async function done(machine: Machine, ...command: string[]): Promise<string> {
@@ -44,8 +38,6 @@ async function done(machine: Machine, ...command: string[]): Promise<string> {
   assert.equal(status, 0, text);
   return text;
 }
-
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 Deno.test("freeze: the agent is stopped and started while the service runs, and no request is lost", () =>
   onCluster(async (cluster, one, two) => {
@@ -57,7 +49,7 @@ Deno.test("freeze: the agent is stopped and started while the service runs, and 
     );
     assert.match((await one.baton("stop", "failover1")).text, /baton thaw failover1/);
     assert.equal(await one.stop(), 0);
-    await pause(AWAY_MS);
+    await sleep(AWAY_MS);
     assert.equal(cluster.observer.answering(), "server1");
     const { problems } = JSON.parse((await two.baton("status", "--json")).answer);
     const frozen = problems.find(({ kind }) => kind === "group-frozen");
@@ -112,16 +104,16 @@ Deno.test("freeze: the group of a killed agent keeps running, and is taken over 
     await done(one, "freeze", "failover1");
     const stop = countRequests(one);
     await one.kill();
-    await pause(AWAY_MS);
+    await sleep(AWAY_MS);
     assert.equal(cluster.observer.answering(), "server1");
     assert.equal((await two.baton("thaw", "failover1", "--wait", "0")).status, 0);
-    await pause(AWAY_MS);
+    await sleep(AWAY_MS);
     assert.equal(cluster.observer.answering(), "server1");
     assert.equal((await stop()).lost, 0);
     assert.notEqual(await online(two), true);
 
     await one.powerOff();
-    await pause(AWAY_MS);
+    await sleep(AWAY_MS);
     assert.notEqual(await online(two), true, "nobody said that server1 is off");
     assert.equal((await two.baton("confirm-stopped", "server1", "--yes")).status, 0);
     await until("server2 carries", async () => await online(two) && cluster.observer.answering() === "server2");

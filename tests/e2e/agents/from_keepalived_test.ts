@@ -1,14 +1,14 @@
 /** Runs the configuration that docs/migrating.md translates from keepalived, on two real agents. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { Pair } from "./pair.ts";
+import { openPair } from "./pair.ts";
 import { until } from "../../kit/wait.ts";
 
 const PAGE = await Deno.readTextFile(new URL("../../../docs/migrating.md", import.meta.url));
 const GROUPS = /^groups:[^`]*/m.exec(PAGE)![0];
 
 Deno.test("from keepalived: the address follows the tracked script and fails back, and the notify script is called", async () => {
-  const pair = await Pair.open("", "{ detection: 4s }", (directory) => GROUPS.replaceAll("/etc/ha", directory));
+  await using pair = await openPair("", "{ detection: 4s }", (directory) => GROUPS.replaceAll("/etc/ha", directory));
   const { directory } = pair;
   const scripts = {
     "check.sh": `test ! -e ${directory}/$BATON_SERVER.broken`,
@@ -23,15 +23,11 @@ Deno.test("from keepalived: the address follows the tracked script and fails bac
     until(`${server} is master`, () => has(server) && lastNotification(server) === "INSTANCE main MASTER").then(() =>
       assert.deepEqual([has(other), lastNotification(other)], [false, "INSTANCE main BACKUP"])
     );
-  try {
-    pair.start("server1");
-    pair.start("server2");
-    await isMaster("server1", "server2");
-    await Deno.writeTextFile(`${directory}/server1.broken`, "");
-    await isMaster("server2", "server1");
-    await Deno.remove(`${directory}/server1.broken`);
-    await isMaster("server1", "server2");
-  } finally {
-    await pair.close();
-  }
+  pair.host("server1").start();
+  pair.host("server2").start();
+  await isMaster("server1", "server2");
+  await Deno.writeTextFile(`${directory}/server1.broken`, "");
+  await isMaster("server2", "server1");
+  await Deno.remove(`${directory}/server1.broken`);
+  await isMaster("server1", "server2");
 });

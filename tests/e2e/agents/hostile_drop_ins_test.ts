@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { DropInAgent, eventually } from "./drop_in_agent.ts";
+import { DropInAgent } from "./drop_in_agent.ts";
 import { fileOf, HOSTILE } from "./hostile_drop_ins.ts";
 import { assertContained } from "./hostile_trial.ts";
 import { ON_WINDOWS } from "./system.ts";
+import { until } from "../../kit/wait.ts";
 
 for (const hostile of HOSTILE) {
   Deno.test(`a drop-in that ${hostile.does} fails its own check and delays no heartbeat`, () =>
@@ -23,8 +24,8 @@ Deno.test("programs that a drop-in has left running are killed with its host", a
   await DropInAgent.with({ "hostile.js": fileOf(hostile) }, async (agent) => {
     const plugin = await agent.load("hostile", "monitor", hostile.settings);
     const checked = agent.check(plugin, ON_WINDOWS ? 5_000 : 600);
-    await eventually("the programs run", running);
+    await until("the programs run", running, { withinMs: 60_000 });
     await checked;
-    await eventually("the programs have ended", () => !running());
+    await until("the programs have ended", () => !running(), { withinMs: 60_000 });
   });
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { eipTopology, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { tooWide } from "../../unit/cli/too_wide.ts";
 import { BATON } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 interface InitFixture {
   directory: string;
@@ -15,39 +15,39 @@ interface InitFixture {
 }
 
 async function withAccount(topology: Topology, work: (fixture: InitFixture) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const sandbox = await startSandbox(topology);
-  const run = async (command: string, args: string[], typed?: string) => {
-    const env = { ...sandbox.env("server1"), NO_COLOR: "1" };
-    const options = { args, env, cwd: directory, stdout: "piped", stderr: "piped" } as const;
-    const process = new Deno.Command(command, { ...options, stdin: typed === undefined ? "null" : "piped" }).spawn();
-    if (typed !== undefined) {
-      const writer = process.stdin.getWriter();
-      await writer.write(new TextEncoder().encode(typed));
-      await writer.close();
+  await inDirectory(async (directory) => {
+    const sandbox = await startSandbox(topology);
+    const run = async (command: string, args: string[], typed?: string) => {
+      const env = { ...sandbox.env("server1"), NO_COLOR: "1" };
+      const options = { args, env, cwd: directory, stdout: "piped", stderr: "piped" } as const;
+      const process = new Deno.Command(command, { ...options, stdin: typed === undefined ? "null" : "piped" }).spawn();
+      if (typed !== undefined) {
+        const writer = process.stdin.getWriter();
+        await writer.write(new TextEncoder().encode(typed));
+        await writer.close();
+      }
+      const { code, stdout, stderr } = await process.output();
+      const decoder = new TextDecoder();
+      return { status: code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
+    };
+    const baton = (args: string[]) => run(BATON[0], [...BATON.slice(1), ...args]);
+    try {
+      await work({
+        directory,
+        topology,
+        baton,
+        init: (args, typed) => {
+          if (typed === undefined) return baton(["init", ...args]);
+          // A terminal, as far as the program can tell.
+          const words = [...BATON, "init", ...args];
+          return run("script", ["-qec", words.join(" "), "/dev/null"], typed);
+        },
+        calls: () => sandbox.calls.list().map(({ action }) => action),
+      });
+    } finally {
+      await sandbox.close();
     }
-    const { code, stdout, stderr } = await process.output();
-    const decoder = new TextDecoder();
-    return { status: code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
-  };
-  const baton = (args: string[]) => run(BATON[0], [...BATON.slice(1), ...args]);
-  try {
-    await work({
-      directory,
-      topology,
-      baton,
-      init: (args, typed) => {
-        if (typed === undefined) return baton(["init", ...args]);
-        // A terminal, as far as the program can tell.
-        const words = [...BATON, "init", ...args];
-        return run("script", ["-qec", words.join(" "), "/dev/null"], typed);
-      },
-      calls: () => sandbox.calls.list().map(({ action }) => action),
-    });
-  } finally {
-    await sandbox.close();
-    await removeDirectory(directory);
-  }
+  });
 }
 
 Deno.test("init: without a terminal, the defaults from the AWS account give the guide's VIP cluster, which loads", () =>

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { until as bounded } from "../../../core/base/deadline.ts";
-import { answers, command, failsOver, fileOf, logOf, withFleet } from "./fleet.ts";
-import { allReady } from "../../kit/waiting.ts";
+import { answers, command, failsOver, fileOf, withFleet } from "./fleet.ts";
+import { allReady } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
 
 await withFleet(async (fleet) => {
@@ -20,7 +20,7 @@ await withFleet(async (fleet) => {
   two.start();
   await until(
     "it waits for a proof",
-    async () => /baton confirm-stopped server2 --yes/.test(await logOf(two)),
+    () => /baton confirm-stopped server2 --yes/.test(two.log()),
   );
   const [notification] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
   assert.equal(new TextDecoder().decode(notification), "READY=1");

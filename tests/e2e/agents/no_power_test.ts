@@ -1,12 +1,12 @@
 /** Agents that run with `--no-power`: no machine is powered off, and none counts as powered off. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
+import type { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { assertContains } from "./facts.ts";
-import { answerOf, ensureActiveOn, online, statusOf, withheldBy } from "../../kit/waiting.ts";
-import { until } from "../../kit/wait.ts";
+import { answerOf, ensureActiveOn, online, statusOf, withheldBy } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 /** How long to watch for a failover that must not happen. */
 const WATCHED_MS = 4_000;
@@ -14,15 +14,9 @@ const WATCHED_MS = 4_000;
 async function onCluster(
   work: (cluster: DemoCluster, one: Machine, two: Machine) => Promise<void>,
 ): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-no-power-" });
-  const cluster = await DemoCluster.make("vip", directory);
+  await using cluster = await demoCluster("vip");
   const [one, two] = cluster.machines as [Machine, Machine];
-  try {
-    await work(cluster, one, two);
-  } finally {
-    await cluster.close();
-    await removeDirectory(directory);
-  }
+  await work(cluster, one, two);
 }
 
 async function edit(machine: Machine, change: (yaml: string) => string): Promise<void> {
@@ -89,7 +83,7 @@ Deno.test("--no-power: skipped fencing stops no server and confirms nothing, unt
     cluster.isolate(one);
     await until("server2 says it", async () => ((await withheldBy(two))?.length ?? 0) > 0);
     assertContains((await withheldBy(two))![0], { kind: "fencing-withheld", me: "server2", peer: "server1" });
-    await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
+    await sleep(WATCHED_MS);
     const group = (await answerOf(two)).view.groups[0]!;
     assert.equal(group.status, "offline");
     assertContains(group.waiting, { kind: "failed", server: "server1", said: { kind: "confirm-by-hand" } });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const FILE = `cluster: owned
 key: baton.key
@@ -42,8 +42,7 @@ async function withOpen(
   open: string,
   work: (directory: string, baton: (...argv: string[]) => Promise<{ code: number; output: string }>) => Promise<void>,
 ): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-owned-" });
-  try {
+  await inDirectory(async (directory) => {
     await Deno.mkdir(join(directory, "machine", "nics"), { recursive: true });
     await Deno.mkdir(join(directory, "plugins", "lib"), { recursive: true });
     await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE);
@@ -60,9 +59,7 @@ async function withOpen(
       const lines = new TextDecoder().decode(stderr).split("\n");
       return { code, output: lines.filter((line) => !line.includes("warning:")).join("\n") };
     });
-  } finally {
-    await removeDirectory(directory);
-  }
+  });
 }
 
 for (const [open, message] of cases) {
@@ -120,8 +117,7 @@ Deno.test({
   name: "check --here reads a file in the home of a user who may become root, and refuses that of another",
   ignore: Deno.uid() !== 0,
   async fn() {
-    const directory = await Deno.makeTempDir({ prefix: "baton-home-" });
-    try {
+    await inDirectory(async (directory) => {
       await Deno.mkdir(join(directory, "machine", "nics"), { recursive: true });
       await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE.replace(/monitors:[^]*/, ""));
       await Deno.writeTextFile(join(directory, "baton.key"), crypto.randomUUID().repeat(2), { mode: 0o600 });
@@ -140,8 +136,6 @@ Deno.test({
       assert.match(report, /^server1: /);
       assert.doesNotMatch(report + complaints, /owned\s+by/);
       assert.match((await check("limited"))[1], /is owned by uid 4242/);
-    } finally {
-      await removeDirectory(directory);
-    }
+    });
   },
 });

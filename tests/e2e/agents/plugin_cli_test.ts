@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { ON_WINDOWS } from "./system.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -21,15 +21,6 @@ async function deno(directory: string, ...args: string[]): Promise<{ status: num
 
 const baton = (directory: string, ...args: string[]) =>
   deno(directory, "run", "-A", "--quiet", "--config", join(ROOT, "deno.json"), join(ROOT, "main.ts"), ...args);
-
-async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-author-" });
-  try {
-    await work(directory);
-  } finally {
-    await removeDirectory(directory);
-  }
-}
 
 async function serving(work: (url: string, port: number) => Promise<void>): Promise<void> {
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => new Response("on"));

@@ -1,9 +1,9 @@
 /** The helper functions of a plugin's context, used by a drop-in in its host. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { DropInAgent } from "./drop_in_agent.ts";
 import { SYSTEM_FILE } from "./system.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const COUNTER =
   `export default { kind: "monitor", description: "Counts.", options: { url: { type: "string", description: "u" } },
@@ -21,27 +21,27 @@ Deno.test("helpers work in a host; a drop-in's stored state survives its process
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, async (request) => {
     return new Response(`pong to ${await request.text()}`, { status: 201 });
   });
-  const stateDir = await Deno.makeTempDir({ prefix: "baton-state-" });
-  try {
-    const url = `http://127.0.0.1:${server.addr.port}/`;
-    for (const round of [0, 1]) {
-      await DropInAgent.with({ "counter.js": COUNTER }, async (agent) => {
-        const plugin = await agent.load("counter", "monitor", { stateDir });
-        for (const each of [1, 2]) {
-          const count = 2 * round + each;
-          assert.deepEqual(await agent.check(plugin, 10_000, { url }), {
-            status: "normal",
-            message: `monitor1 ${count} 201 pong to ping`,
-            measurements: { count, refused: 1 },
-          });
-        }
-      });
+  await inDirectory(async (stateDir) => {
+    try {
+      const url = `http://127.0.0.1:${server.addr.port}/`;
+      for (const round of [0, 1]) {
+        await DropInAgent.with({ "counter.js": COUNTER }, async (agent) => {
+          const plugin = await agent.load("counter", "monitor", { stateDir });
+          for (const each of [1, 2]) {
+            const count = 2 * round + each;
+            assert.deepEqual(await agent.check(plugin, 10_000, { url }), {
+              status: "normal",
+              message: `monitor1 ${count} 201 pong to ping`,
+              measurements: { count, refused: 1 },
+            });
+          }
+        });
+      }
+      assert.equal(await Deno.readTextFile(join(stateDir, "monitors", "counter", "count.txt")), "4");
+    } finally {
+      await server.shutdown();
     }
-    assert.equal(await Deno.readTextFile(join(stateDir, "monitors", "counter", "count.txt")), "4");
-  } finally {
-    await server.shutdown();
-    await removeDirectory(stateDir);
-  }
+  });
 });
 
 const BY_NAME =

@@ -1,6 +1,6 @@
 /** Short scenarios of everyday operation, each with an outcome that a client or a script can see. */
 import { join } from "node:path";
-import { pause } from "./release_site.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const WAIT = ["--wait", "60"];
 /** Long enough for a monitor that checks every second to begin its recovery. */
@@ -73,7 +73,7 @@ export const SCENARIOS = [{
   async play(site) {
     const status = await site.baton("server1", "suspend", "appw", "--for", "1h");
     await Deno.remove(site.flag("server1", "up"));
-    await pause(QUIET_MS);
+    await sleep(QUIET_MS);
     return { status, starts: site.starts() };
   },
 }, {

@@ -11,7 +11,8 @@ import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { Cluster } from "../../kit/cluster.ts";
 import { loopback } from "../../kit/loopback.ts";
 import { run } from "../../kit/commands.ts";
-import { until } from "../../kit/wait.ts";
+import { happensWithin, until } from "../../kit/wait.ts";
+import { replyOf } from "../../kit/agents.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 /** The longest wait for an outcome. In milliseconds. */
@@ -21,8 +22,6 @@ const WAIT_TIMEOUT_MS = 60_000;
 const RUNTIME_CRASH = /Uncaught \(in promise\) TypeError: Failed to fetch: request body stream errored/;
 /** The most attempts for a released executable that crashes in this way. */
 const ATTEMPTS = 4;
-
-export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 function withService(example, directory, monitors) {
   const sh = (line) => JSON.stringify(["sh", "-c", `F=${directory}/$BATON_SERVER; ${line}`]);
@@ -73,24 +72,17 @@ class Site {
 
   /** Returns the exit status of a command. */
   async baton(server, ...args) {
-    const machine = this.machine(server);
-    return (await machine.baton(...args, "--url", machine.statusUrl)).status;
+    return (await this.machine(server).ask(...args)).status;
   }
 
   /** Returns whether the condition comes true. */
-  async becomes(met) {
-    for (const untilMs = performance.now() + WAIT_TIMEOUT_MS; performance.now() < untilMs; await pause(100)) {
-      if (await met()) return true;
-    }
-    return false;
+  becomes(met) {
+    return happensWithin(WAIT_TIMEOUT_MS, met, 100);
   }
 
   async #get(machine, path, read) {
-    const answer = await fetch(`${machine.statusUrl}${path}`, { signal: AbortSignal.timeout(10_000) }).catch(() =>
-      null
-    );
-    const text = await answer?.text().catch(() => undefined);
-    return text === undefined ? null : read(answer.status, text);
+    const reply = await replyOf(machine, path, 10_000).catch(() => null);
+    return reply && read(reply.status, reply.text);
   }
 
   /** Waits until each server sees that both could take the group. */
@@ -149,6 +141,8 @@ async function playOnce({ monitors = "", play }, release, executable, readLogs) 
   const kit = await Cluster.on(loopback);
   const topology = vipTopology();
   const sandbox = await startSandbox(topology, { buckets: ["baton-votes-of-mine"] });
+  kit.cleanup.defer(() => sandbox.close());
+  kit.cleanup.defer(async () => void readLogs(await kit.logs()));
   const text = withService(`${example.trimEnd()}\n`, kit.directory, monitors);
   const site = new Site(kit, topology, sandbox, text, executable);
   let outcome;
@@ -172,10 +166,6 @@ async function playOnce({ monitors = "", play }, release, executable, readLogs) 
     await site.ready();
     await Deno.remove(site.flag("server2", "starts")).catch(() => {});
     outcome = await play(site);
-  }, async () => {
-    readLogs(await kit.logs());
-    await Promise.all(site.machines.map((machine) => machine.stop()));
-    await sandbox.close();
   });
   return outcome;
 }

@@ -3,12 +3,11 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
-import { contains, journalIn } from "./facts.ts";
-import { ensureActiveOn, statusOf } from "../../kit/waiting.ts";
+import { contains } from "./facts.ts";
+import { ensureActiveOn, journalOf, statusOf } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 /** Returns whether any part of the group is up on a machine. A zombie process does not count. */
 function hasGroupUp(machine: Machine): boolean {
@@ -23,8 +22,7 @@ function hasGroupUp(machine: Machine): boolean {
 
 for (const action of ["stop-service", "shutdown"] as const) {
   Deno.test(`emergencyStop ${action}: despite a stop script that hangs, the group is down before the other server serves`, async () => {
-    const directory = await Deno.makeTempDir({ prefix: "baton-emergency-stop-" });
-    const cluster = await DemoCluster.make("vip", directory);
+    await using cluster = await demoCluster("vip");
     const [one, two] = cluster.machines as [Machine, Machine];
     let overlaps = 0;
     const watching = setInterval(() => overlaps += hasGroupUp(one) && hasGroupUp(two) ? 1 : 0, 10);
@@ -61,7 +59,7 @@ for (const action of ["stop-service", "shutdown"] as const) {
       };
       await until(
         "the journal of server1 reports what is left",
-        async () => contains(await journalIn(one.directory), failure),
+        () => contains(journalOf(one), failure),
       );
       const power = await Deno.readTextFile(join(one.directory, "machine", "power")).catch(() => "");
       // As far as it knows no other server is up, so it reboots instead of shutting down.
@@ -70,8 +68,6 @@ for (const action of ["stop-service", "shutdown"] as const) {
       assert.equal(await one.stop(), action === "shutdown" ? 143 : 1);
     } finally {
       clearInterval(watching);
-      await cluster.close();
-      await removeDirectory(directory);
     }
   });
 }

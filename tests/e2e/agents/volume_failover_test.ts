@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { ON_WINDOWS } from "./system.ts";
-import { ensureActiveOn, online } from "../../kit/waiting.ts";
-import { until } from "../../kit/wait.ts";
+import { ensureActiveOn, online } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 const PATH = ON_WINDOWS ? "C:\\data" : "/srv/data";
 const VOLUME = "vol-0000000000000da7a";
@@ -31,8 +30,7 @@ async function hasMounted(machine: Machine): Promise<boolean> {
 }
 
 Deno.test("an EBS volume and its file system follow the group after kill -9 and a graceful stop, and are never mounted twice", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("vip", directory);
+  await using cluster = await demoCluster("vip");
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const { region } = cluster.sandbox;
   for (const instance of region.instances) instance.zone = "ap-northeast-1a";
@@ -47,7 +45,7 @@ Deno.test("an EBS volume and its file system follow the group after kill -9 and 
       if (mounted.every(Boolean)) twice++;
       // EC2 keeps the volume where it is while a file system on it is mounted.
       region.volumes[0]!.mounted = mounted[holder() - 1] ?? false;
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await sleep(5);
     }
   })();
   try {
@@ -86,7 +84,5 @@ Deno.test("an EBS volume and its file system follow the group after kill -9 and 
   } finally {
     watching.abort();
     await watch;
-    await cluster.close();
-    await removeDirectory(directory);
   }
 });

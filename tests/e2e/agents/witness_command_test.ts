@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const EXAMPLES = fileURLToPath(new URL("../../../examples", import.meta.url));
 
@@ -14,31 +14,28 @@ quorum:
 groups: { witness: { resources: { s: { type: service, service: x } } } }
 `;
 
-async function inDirectory(
+async function withBaton(
   work: (
     directory: string,
     baton: (...args: string[]) => Promise<{ status: number; out: string; err: string }>,
   ) => Promise<void>,
 ): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const baton = async (...args: string[]) => {
-    const { code, stdout, stderr } = await batonCommand(args, {
-      env: { NO_COLOR: "1" },
-      cwd: directory,
-      stdin: "null",
-    }).output();
-    const decoder = new TextDecoder();
-    return { status: code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
-  };
-  try {
+  await inDirectory(async (directory) => {
+    const baton = async (...args: string[]) => {
+      const { code, stdout, stderr } = await batonCommand(args, {
+        env: { NO_COLOR: "1" },
+        cwd: directory,
+        stdin: "null",
+      }).output();
+      const decoder = new TextDecoder();
+      return { status: code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
+    };
     await work(directory, baton);
-  } finally {
-    await removeDirectory(directory);
-  }
+  });
 }
 
 Deno.test("baton witness: writes two configurations to apply one after the other, and prints what the witness needs", () =>
-  inDirectory(async (directory, baton) => {
+  withBaton(async (directory, baton) => {
     await Deno.writeTextFile(join(directory, "cluster.yaml"), WEAK);
     const { status, out, err } = await baton("witness", "--bucket", "votes");
     assert.equal(status, 0, err);
@@ -61,7 +58,7 @@ Deno.test("baton witness: writes two configurations to apply one after the other
   }));
 
 Deno.test("baton witness: refuses a cluster that has a witness, one that needs none, and flow-style YAML", () =>
-  inDirectory(async (directory, baton) => {
+  withBaton(async (directory, baton) => {
     const refused = async (text: string, expected: RegExp, status: number, ...more: string[]) => {
       await Deno.writeTextFile(join(directory, "c.yaml"), text);
       const end = await baton("witness", "-c", "c.yaml", ...more);
@@ -92,7 +89,7 @@ Deno.test("baton witness: refuses a cluster that has a witness, one that needs n
   }));
 
 Deno.test("baton witness: replaces the tie-breaker of the guide's examples", () =>
-  inDirectory(async (directory, baton) => {
+  withBaton(async (directory, baton) => {
     await Deno.copyFile(join(EXAMPLES, "guide-vip.yaml"), join(directory, "vip.yaml"));
     const { status, err } = await baton("witness", "-c", "vip.yaml");
     assert.equal(status, 0, err);

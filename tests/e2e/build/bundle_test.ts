@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { bundle } from "../../../packaging/bundle.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 /** The size limit of the code that every start loads: a package that slips in costs each server memory. */
 const MAX_EAGER_BYTES = 2_250_000;
 
-Deno.test("the eagerly loaded code contains neither the AWS SDK, nor the type stripper, nor a built-in type", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-bundle-" });
-  try {
+Deno.test("the eagerly loaded code contains neither the AWS SDK, nor the type stripper, nor a built-in type", () =>
+  inDirectory(async (directory) => {
     const { files, eager, eagerBytes, totalBytes } = await bundle(ROOT, directory, {});
     const holding = async (text: string) => {
       const found: string[] = [];
@@ -38,7 +38,4 @@ Deno.test("the eagerly loaded code contains neither the AWS SDK, nor the type st
     }
     assert.ok((await holding("function startDeadMansSwitch")).some((name) => eager.includes(name)));
     assert.ok(eagerBytes < MAX_EAGER_BYTES, `${eagerBytes} of ${totalBytes} bytes`);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));

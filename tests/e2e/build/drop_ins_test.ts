@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Answer, buildExecutable, type Built, runBare } from "./executable.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 let built: Built;
 
@@ -36,8 +37,7 @@ const MONITOR = (description: string) =>
 
 /** Runs `baton check` on a directory with these files and a `cluster.yaml` whose monitor has the type `mine`. */
 async function check(files: Record<string, string>, cluster = CLUSTER): Promise<Answer> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+  return await inDirectory(async (directory) => {
     await Deno.writeTextFile(join(directory, "cluster.yaml"), cluster);
     for (const [name, text] of Object.entries(files)) {
       await Deno.mkdir(join(directory, name, ".."), { recursive: true });
@@ -45,9 +45,7 @@ async function check(files: Record<string, string>, cluster = CLUSTER): Promise<
     }
     const answer = await runBare(built.path, ["check"], directory);
     return { ...answer, err: answer.err.replaceAll(await Deno.realPath(directory), "DIR") };
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 const TYPED = {
@@ -116,19 +114,15 @@ for (const [what, files, message] of bad) {
   });
 }
 
-Deno.test("a drop-in may be stored beside the executable instead of beside cluster.yaml", async () => {
-  const home = await Deno.makeTempDir({ prefix: "baton-home-" });
-  const site = await Deno.makeTempDir({ prefix: "baton-site-" });
-  try {
+Deno.test("a drop-in may be stored beside the executable instead of beside cluster.yaml", () =>
+  inDirectory(async (directory) => {
+    const [home, site] = [join(directory, "home"), join(directory, "site")];
+    await Deno.mkdir(site);
+    await Deno.mkdir(join(home, "plugins"), { recursive: true });
     await Deno.copyFile(built.path, join(home, "baton"));
-    await Deno.mkdir(join(home, "plugins"));
     await Deno.writeTextFile(join(home, "plugins", "mine.ts"), `export default ${MONITOR("'Checks.' as string")};`);
     await Deno.writeTextFile(join(site, "cluster.yaml"), CLUSTER);
     const { status, err } = await runBare(join(home, "baton"), ["check"], site);
     assert.equal(err, "");
     assert.equal(status, 0);
-  } finally {
-    await Deno.remove(home, { recursive: true });
-    await Deno.remove(site, { recursive: true });
-  }
-});
+  }));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { buildExecutable, type Built, runBare } from "./executable.ts";
 import { describeMemory } from "./memory.ts";
 import { startAlone } from "./alone.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** The limit of resident memory without AWS resources, in megabytes: no SDK is loaded. The runtime alone has 55. */
 const MAX_PLAIN_MB = 105;
@@ -19,15 +19,6 @@ Deno.test.beforeAll(async () => {
 Deno.test.afterAll(async () => {
   await built?.remove();
 });
-
-async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
-    await work(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-}
 
 Deno.test("the executable exits quietly when the reader of its output closes the pipe early", async () => {
   const child = new Deno.Command(built.path, { args: ["explain", "--json"], stdout: "piped", stderr: "piped" }).spawn();
@@ -59,18 +50,17 @@ Deno.test("the executable gives the same output and exit statuses as the source"
     }
   }));
 
-Deno.test("an agent without AWS resources soon sends a heartbeat, and does not load the SDK", () =>
-  inDirectory(async (directory) => {
-    const firstHeartbeatsMs: number[] = [];
-    for (let run = 0; run < 5; run++) {
-      const { firstHeartbeatMs, memory, second } = await startAlone(built.path, join(directory, String(run)));
-      firstHeartbeatsMs.push(firstHeartbeatMs);
-      assert.equal(second.status, 1);
-      assert.match(second.err, /another agent is running with the state directory/);
-      if (run === 4) console.log(`without AWS resources: ${describeMemory(memory)}`);
-      assert.ok(memory.rssMb < MAX_PLAIN_MB, describeMemory(memory));
-    }
-    firstHeartbeatsMs.sort((a, b) => a - b);
-    console.log(`start to first heartbeat: ${firstHeartbeatsMs.map(Math.round).join(", ")} ms`);
-    assert.ok(firstHeartbeatsMs[2]! < MAX_FIRST_HEARTBEAT_MS);
-  }));
+Deno.test("an agent without AWS resources soon sends a heartbeat, and does not load the SDK", async () => {
+  const firstHeartbeatsMs: number[] = [];
+  for (let run = 0; run < 5; run++) {
+    const { firstHeartbeatMs, memory, second } = await startAlone(built.path);
+    firstHeartbeatsMs.push(firstHeartbeatMs);
+    assert.equal(second.status, 1);
+    assert.match(second.err, /another agent is running with the state directory/);
+    if (run === 4) console.log(`without AWS resources: ${describeMemory(memory)}`);
+    assert.ok(memory.rssMb < MAX_PLAIN_MB, describeMemory(memory));
+  }
+  firstHeartbeatsMs.sort((a, b) => a - b);
+  console.log(`start to first heartbeat: ${firstHeartbeatsMs.map(Math.round).join(", ")} ms`);
+  assert.ok(firstHeartbeatsMs[2]! < MAX_FIRST_HEARTBEAT_MS);
+});

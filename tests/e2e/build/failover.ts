@@ -3,12 +3,12 @@
  * an isolation and a graceful shutdown.
  */
 import assert from "node:assert/strict";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { STANDARD } from "../agents/times.ts";
-import { answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
-import { until } from "../../kit/wait.ts";
+import { answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { type Memory, memoryOf } from "./memory.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 /** The sampling interval of the measurements. */
 const MEASURE_EVERY_MS = 10;
@@ -32,10 +32,10 @@ async function ready(machine: Machine, asked: Machine): Promise<boolean> {
 export async function failOver(
   kind: "vip" | "eip",
   executable: string,
-  directory: string,
 ): Promise<FailoverMeasurements> {
-  const cluster = await DemoCluster.make(kind, directory, executable, STANDARD);
+  await using cluster = await demoCluster(kind, { executable, times: STANDARD });
   const [server1, server2] = cluster.machines as [Machine, Machine];
+  assert.ok((await Deno.readTextFile(`${server1.directory}/cluster.yaml`)).includes("key: baton.key"));
   const took = new Map<string, number>();
   const waitUntilActiveOn = (machine: Machine) =>
     until(
@@ -76,7 +76,7 @@ export async function failOver(
     cluster.heal();
     await until("server1 is ready again", () => ready(server1, server2));
 
-    await new Promise((resolve) => setTimeout(resolve, REGAIN_MS));
+    await sleep(REGAIN_MS);
     let [activeServer, standby] = [server2, server1];
     if (kind === "eip") {
       // The guide's check: the drop-in port443 beside the executable finds that the endpoint no longer listens for it.
@@ -84,7 +84,7 @@ export async function failOver(
       took.set("the endpoint is silent for the carrier", await waitUntilActiveOn(server1));
       cluster.endpoints.get(server2.name)!.listen(true);
       await until("server2 is ready again", () => ready(server2, server1));
-      await new Promise((resolve) => setTimeout(resolve, REGAIN_MS));
+      await sleep(REGAIN_MS);
       [activeServer, standby] = [server1, server2];
     }
     const memory: [Memory, Memory] = [await memoryOf(activeServer.pid!), await memoryOf(standby.pid!)];
@@ -101,11 +101,7 @@ export async function failOver(
     assert.ok(cluster.observer.looks > 100);
     return { took, memory };
   } catch (error) {
-    for (const { name, directory } of cluster.machines) {
-      console.log(name, await Deno.readTextFile(`${directory}/agent.log`).catch(() => ""));
-    }
+    for (const machine of cluster.machines) console.log(machine.name, machine.log());
     throw error;
-  } finally {
-    await cluster.close();
   }
 }

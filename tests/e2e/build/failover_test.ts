@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
-import { inDirectory } from "../../kit/directory.ts";
 import { buildExecutable, type Built } from "./executable.ts";
 import { failOver } from "./failover.ts";
 import { describeMemory } from "./memory.ts";
@@ -19,15 +17,13 @@ Deno.test.afterAll(async () => {
 });
 
 for (const kind of ["vip", "eip"] as const) {
-  Deno.test(`${kind}: the group fails over between two copies of the executable`, () =>
-    inDirectory(async (directory) => {
-      const { took, memory: [activeServer, standby] } = await failOver(kind, built.path, directory);
-      for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);
-      console.log(
-        `${kind}: with AWS resources: carrier ${describeMemory(activeServer)}; standby ${describeMemory(standby)}`,
-      );
-      assert.equal(took.size, kind === "eip" ? 6 : 5);
-      assert.ok(activeServer.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
-      assert.ok((await Deno.readTextFile(join(directory, "server1", "cluster.yaml"))).includes("key: baton.key"));
-    }));
+  Deno.test(`${kind}: the group fails over between two copies of the executable`, async () => {
+    const { took, memory: [activeServer, standby] } = await failOver(kind, built.path);
+    for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);
+    console.log(
+      `${kind}: with AWS resources: carrier ${describeMemory(activeServer)}; standby ${describeMemory(standby)}`,
+    );
+    assert.equal(took.size, kind === "eip" ? 6 : 5);
+    assert.ok(activeServer.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
+  });
 }

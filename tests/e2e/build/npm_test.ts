@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { STANDARD } from "../agents/times.ts";
-import { ensureActiveOn, online } from "../../kit/waiting.ts";
+import { ensureActiveOn, jsonOf, online, replyOf } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
 import { inDirectory } from "../../kit/directory.ts";
 
@@ -79,11 +79,11 @@ for (const from of ["a tarball", "a git URL"]) {
         await ensureActiveOn(one, [two], cluster.observer);
 
         await Deno.rename(scripts, `${scripts}.old`);
-        const host = async () => (await (await fetch(`${two.statusUrl}/api/v1/status`)).json()).dropIns[0].pid;
+        const host = async () => (await jsonOf(two)).dropIns[0].pid;
         const before = await until("the drop-in runs", host).then(host);
         Deno.kill(before, "SIGKILL");
         await until("the drop-in runs again", async () => ![null, before].includes(await host()));
-        assert.match(await (await fetch(`${two.statusUrl}/console`)).text(), /<html/);
+        assert.match((await replyOf(two, "/console")).text, /<html/);
         await Deno.rename(`${scripts}.old`, scripts);
 
         assert.equal((await one.baton("freeze", "failover1")).status, 0);

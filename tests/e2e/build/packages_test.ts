@@ -9,25 +9,22 @@ import { packRpm } from "../../../packaging/packages/rpm.ts";
 import { run } from "../../kit/commands.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
 import { packed } from "./packed.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const hasTools = await Promise.all(["dpkg-deb", "rpmbuild", "wixl"].map((tool) => succeeds(tool, "--version")));
 const ignore = lacks("the packages", "root, dpkg, rpm and wixl", Deno.uid() === 0 && !hasTools.includes(false));
 
-function inDirectory(name: string, work: (out: string, there: (line: string) => Promise<string>) => Promise<void>) {
-  Deno.test(name, { ignore }, async () => {
-    const out = await Deno.makeTempDir({ prefix: "baton-packages-" });
-    try {
+function packageTest(name: string, work: (out: string, there: (line: string) => Promise<string>) => Promise<void>) {
+  Deno.test(name, { ignore }, () =>
+    inDirectory(async (out) => {
       await work(out, (line) => run(["sh", "-c", `cd "$0" && ${line}`, out]));
-    } finally {
-      await Deno.remove(out, { recursive: true });
-    }
-  });
+    }));
 }
 
 const FILES = "find root -path root/db -prune -o -path root/var/lib/dpkg -prune -o -type f -name '*baton*' -print";
 const OWN = "echo mine >root/etc/baton/cluster.yaml && mkdir -p root/var/lib/baton && : >root/var/lib/baton/state.json";
 
-inDirectory("deb: install, upgrade and purge; the operator's file stays", async (out, there) => {
+packageTest("deb: install, upgrade and purge; the operator's file stays", async (out, there) => {
   const dpkg = 'dpkg --root="$PWD/root" --log=log --force-depends --force-script-chrootless';
   await there("mkdir -p root/var/lib/dpkg");
   for (const version of ["1.0.0", "1.1.0"]) {
@@ -40,7 +37,7 @@ inDirectory("deb: install, upgrade and purge; the operator's file stays", async 
   assert.equal(await there(`${FILES} && test ! -e root/var/lib/baton && cat root/etc/baton/cluster.yaml`), "mine\n");
 });
 
-inDirectory("rpm: install, upgrade and erase; the operator's file and the state stay", async (out, there) => {
+packageTest("rpm: install, upgrade and erase; the operator's file and the state stay", async (out, there) => {
   const rpm = `rpm --root="$PWD/root" --dbpath=/db --nodeps`;
   // Its scripts run in that root.
   await there("mkdir -p root/dev root/tmp && cp -L --parents /bin/sh $(ldd /bin/sh | grep -o '/\\S*') root");
@@ -54,7 +51,7 @@ inDirectory("rpm: install, upgrade and erase; the operator's file and the state 
   assert.equal(await there(`${FILES} && cat root/var/lib/baton/state.json root/etc/baton/cluster.yaml`), "mine\n");
 });
 
-inDirectory("msi: it has the executable, and removes the service before it", async (out, there) => {
+packageTest("msi: it has the executable, and removes the service before it", async (out, there) => {
   const name = await packed(packMsi, out, "1.0.0", "echo 1.0.0");
   assert.match(
     await there(`msiextract -C root ${name} && find root -path "*/Baton/baton.exe" -exec cat {} +`),

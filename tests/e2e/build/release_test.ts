@@ -4,13 +4,13 @@ import { bundle } from "../../../packaging/bundle.ts";
 import { packRelease } from "../../../packaging/release.ts";
 import { fileName, TARGETS } from "../../../packaging/targets.ts";
 import { run } from "../../kit/commands.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 
-Deno.test("a release has an archive and packages for each target, with checksums, and names the packages of the bundle", async () => {
-  const out = await Deno.makeTempDir({ prefix: "baton-release-" });
-  const there = (line: string) => run(["sh", "-c", `cd "$0" && ${line}`, out]);
-  try {
+Deno.test("a release has an archive and packages for each target, with checksums, and names the packages of the bundle", () =>
+  inDirectory(async (out) => {
+    const there = (line: string) => run(["sh", "-c", `cd "$0" && ${line}`, out]);
     const { packages } = await bundle(root, `${out}/bundle`, {});
     await Deno.mkdir(`${out}/man`);
     await Deno.writeTextFile(`${out}/man/baton.1`, ".TH BATON 1");
@@ -27,7 +27,4 @@ Deno.test("a release has an archive and packages for each target, with checksums
     );
     assert.deepEqual(found, [true, true, true, true, false]);
     assert.match(await there("cat THIRD-PARTY-LICENSES.md"), /## hono \S+ \(MIT\)\n\nMIT License/);
-  } finally {
-    await Deno.remove(out, { recursive: true });
-  }
-});
+  }));

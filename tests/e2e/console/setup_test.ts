@@ -2,14 +2,15 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { Machine } from "../../../sandbox/demo/machine.ts";
+import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../../kit/baton.ts";
-import { online } from "../../kit/waiting.ts";
+import { online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
 import { assertAccessible, browserTest, type Open } from "./browser.ts";
+import { Cluster } from "../../kit/cluster.ts";
+import { loopback } from "../../kit/loopback.ts";
 
 /** Runs `baton setup` on a server, lets `work` use its page, and returns its exit status. */
 async function withWizard(open: Open, { directory, name, statusUrl }: Machine, work: (page: Page) => Promise<void>) {
@@ -85,54 +86,41 @@ async function createCluster(page: Page, tieBreakerPort: number): Promise<void> 
 }
 
 browserTest("setup: from nothing to a running cluster, and then a change of it", async (open) => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-setup-" });
+  await using cluster = await Cluster.on(loopback);
   using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const machines = await Promise.all(["server1", "server2"].map((name) => {
-    const statusPort = freePort();
-    const runOptions = ["--status", `127.0.0.1:${statusPort}`];
-    return Machine.make({
-      name,
-      directory: join(directory, name),
-      mac: "",
-      reachable: [],
-      statusPort,
-      env: {},
-      runOptions,
-    });
-  }));
+  // The wizard writes the files, which `cluster.add` would.
+  const machines = await Promise.all(
+    ["server1", "server2"].map((name) => loopback(name, join(cluster.directory, name))),
+  );
+  cluster.hosts.push(...machines);
   const [one, two] = machines as [Machine, Machine];
-  try {
-    assert.equal(await withWizard(open, one, (page) => createCluster(page, tieBreaker.addr.port)), 0);
-    assert.equal((await Deno.stat(join(one.directory, "cluster.yaml"))).mode! & 0o777, 0o600);
-    for (const name of ["cluster.yaml", "baton.key"]) {
-      await Deno.copyFile(join(one.directory, name), join(two.directory, name));
-    }
-    for (const machine of machines) machine.start();
-    await until("a server carries the group", async () => await online(one) || await online(two));
-    await until(
-      "both are heard",
-      async () => (await one.status())?.view.servers.every(({ status }) => status === "online") ?? false,
-    );
-
-    const status = await withWizard(open, one, async (page) => {
-      const { field, step, more } = formsOf(page);
-      await until("the form has the values of the file", async () => await field("cluster").inputValue() === "shop");
-      await step("Groups");
-      await more("groups.orders");
-      await field("groups.orders.failback").selectOption("auto");
-      await step("Review");
-      await page.getByText("+ groups.orders.failback: auto").waitFor();
-      await page.getByLabel("Allow groups to move").check();
-      await page.getByRole("button", { name: "Apply to all servers" }).click();
-      await page.getByText("The servers have received the new configuration").waitFor();
-    });
-    assert.equal(status, 0);
-    await until(
-      "the other server has it",
-      async () => /failback: auto/.test(await Deno.readTextFile(join(two.directory, "cluster.yaml"))),
-    );
-  } finally {
-    await Promise.all(machines.map((machine) => machine.kill()));
-    await removeDirectory(directory);
+  assert.equal(await withWizard(open, one, (page) => createCluster(page, tieBreaker.addr.port)), 0);
+  assert.equal((await Deno.stat(join(one.directory, "cluster.yaml"))).mode! & 0o777, 0o600);
+  for (const name of ["cluster.yaml", "baton.key"]) {
+    await Deno.copyFile(join(one.directory, name), join(two.directory, name));
   }
+  for (const machine of machines) machine.start();
+  await until("a server carries the group", async () => await online(one) || await online(two));
+  await until(
+    "both are heard",
+    async () => (await one.status())?.view.servers.every(({ status }) => status === "online") ?? false,
+  );
+
+  const status = await withWizard(open, one, async (page) => {
+    const { field, step, more } = formsOf(page);
+    await until("the form has the values of the file", async () => await field("cluster").inputValue() === "shop");
+    await step("Groups");
+    await more("groups.orders");
+    await field("groups.orders.failback").selectOption("auto");
+    await step("Review");
+    await page.getByText("+ groups.orders.failback: auto").waitFor();
+    await page.getByLabel("Allow groups to move").check();
+    await page.getByRole("button", { name: "Apply to all servers" }).click();
+    await page.getByText("The servers have received the new configuration").waitFor();
+  });
+  assert.equal(status, 0);
+  await until(
+    "the other server has it",
+    async () => /failback: auto/.test(await Deno.readTextFile(join(two.directory, "cluster.yaml"))),
+  );
 });

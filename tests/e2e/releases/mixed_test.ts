@@ -6,14 +6,13 @@
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import manifest from "../../../deno.json" with { type: "json" };
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { buildExecutable } from "../build/executable.ts";
 import { countRequests, serveHttp } from "../agents/counted_requests.ts";
 import { STANDARD } from "../agents/times.ts";
-import { answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
 import { executableOf, FIRST, LATEST } from "./releases.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 const GROUP = "failover1";
 const WAIT = ["--wait", "240"];
@@ -91,7 +90,7 @@ class MixedCluster {
   /** The directories are removed after a failure, so its message has to say what each server ran and logged. */
   #evidence() {
     return this.machines.map((machine) => {
-      const log = Deno.readTextFileSync(join(machine.directory, "agent.log")).trimEnd().split("\n").slice(-12);
+      const log = machine.log().trimEnd().split("\n").slice(-12);
       return [`${machine.name}: service ${machine.appRuns()}, addresses [${machine.addresses()}]`, ...log].join("\n  ");
     }).join("\n");
   }
@@ -112,7 +111,7 @@ class MixedCluster {
     this.upgraded[next === today ? "add" : "delete"](machine);
     machine.start();
     await until(`${machine.name} answers or ends`, async () => machine.pid === undefined || await machine.status());
-    assert.ok(machine.pid, await Deno.readTextFile(join(machine.directory, "agent.log")));
+    assert.ok(machine.pid, machine.log());
     assert.equal((await answerOf(machine)).version, next.version);
     await this.settled();
   }
@@ -215,54 +214,48 @@ for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.
     released = { path: await executableOf(release), version: release.name };
     // The latest release has the same cluster version as today's code.
     const canRise = release === FIRST;
-    const directory = await Deno.makeTempDir({ prefix: "baton-mixed-" });
-    const cluster = await DemoCluster.make(kind, directory, released.path, STANDARD);
+    await using cluster = await demoCluster(kind, { executable: released.path, times: STANDARD });
     const mixed = new MixedCluster(cluster);
     const [one, two, three] = cluster.machines;
     // Each step needs the ones before it.
     const step = async (name, work) => assert.ok(await t.step(name, work), name);
-    try {
-      await step("the release creates the cluster", async () => {
-        await mixed.found();
-        // So each failover goes to the other version, and needs the vote of a server of the first one.
-        if (three) await mixed.drain(three);
+    await step("the release creates the cluster", async () => {
+      await mixed.found();
+      // So each failover goes to the other version, and needs the vote of a server of the first one.
+      if (three) await mixed.drain(three);
+    });
+    await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
+    if (canRise) {
+      await step("the version does not rise beside the release", async () => {
+        const { status, text } = await two.baton("raise-version");
+        assert.equal(status, 1, text);
+        assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
       });
-      await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
-      if (canRise) {
-        await step("the version does not rise beside the release", async () => {
-          const { status, text } = await two.baton("raise-version");
-          assert.equal(status, 1, text);
-          assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
-        });
-      }
-      await step("a failover to today's version", async () => {
-        await mixed.failOver(one, two);
-        await mixed.tells(one, two);
-      });
-      if (three) {
-        await step("the third server is upgraded", () => mixed.unnoticed(two, () => mixed.replace(three, today)));
-      }
-      await step("a failover to the release", () => mixed.failOver(two, one));
-      await step("each command line moves the group through the agent of the other version", async () => {
-        await mixed.move(released, two);
-        await mixed.move(today, one);
-        await mixed.tells(two, one);
-      });
-      await step("the active server is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
-      await step("its dead man's switch is armed again", () => mixed.failOver(one, two));
-      await step("downgrade: the active server under a freeze", () => mixed.replaceFrozen(two, released, one));
-      await step("downgrade: an active server without a freeze, and the rest", async () => {
-        await mixed.move(today, one);
-        await mixed.replace(one, released, () => mixed.serves(two));
-        if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
-      });
-      await step("the release fails over as before", () => mixed.failOver(two, one));
-      if (canRise && !three) {
-        await step("an operator raises the version, which rules out a downgrade", () => mixed.raise(one, two));
-      }
-    } finally {
-      await cluster.close();
-      await removeDirectory(directory);
+    }
+    await step("a failover to today's version", async () => {
+      await mixed.failOver(one, two);
+      await mixed.tells(one, two);
+    });
+    if (three) {
+      await step("the third server is upgraded", () => mixed.unnoticed(two, () => mixed.replace(three, today)));
+    }
+    await step("a failover to the release", () => mixed.failOver(two, one));
+    await step("each command line moves the group through the agent of the other version", async () => {
+      await mixed.move(released, two);
+      await mixed.move(today, one);
+      await mixed.tells(two, one);
+    });
+    await step("the active server is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
+    await step("its dead man's switch is armed again", () => mixed.failOver(one, two));
+    await step("downgrade: the active server under a freeze", () => mixed.replaceFrozen(two, released, one));
+    await step("downgrade: an active server without a freeze, and the rest", async () => {
+      await mixed.move(today, one);
+      await mixed.replace(one, released, () => mixed.serves(two));
+      if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
+    });
+    await step("the release fails over as before", () => mixed.failOver(two, one));
+    if (canRise && !three) {
+      await step("an operator raises the version, which rules out a downgrade", () => mixed.raise(one, two));
     }
     assert.equal(cluster.observer.overlaps, 0);
   });

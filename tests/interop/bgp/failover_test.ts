@@ -31,7 +31,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
   await test.step("check reports what is missing: BIRD, the line in its file, a session", async () => {
     await finds("server1", /BIRD is not responding/);
     for (const server of SERVERS) await lab.startBird(server);
-    lab.startAgent("server1");
+    lab.cluster.host("server1").start();
     await finds("server1", /add this line to bird.conf/);
     for (const server of SERVERS) await lab.include(server);
     await lab.birdc("server1", "configure");
@@ -40,7 +40,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
 
   await test.step("only the active server announces the address", async () => {
     await lab.startRouter();
-    for (const server of SERVERS.slice(1)) lab.startAgent(server);
+    for (const server of SERVERS.slice(1)) lab.cluster.host(server).start();
     await routed(0, "server1");
     await lab.until("all sessions are up", () => isReady(SERVERS));
     await finds("server3", /BIRD has a BGP session with 10\.0\.0\.254/);
@@ -49,11 +49,11 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
 
   await test.step("the dead man's switch of a killed agent withdraws it", async () => {
     const injectedAtMs = performance.now();
-    lab.killAgent("server1");
+    await lab.cluster.host("server1").kill();
     console.log(
       `figure: kill -9 of the agent: routed to the next server after ${await routed(injectedAtMs, "server2")} ms`,
     );
-    lab.startAgent("server1");
+    lab.cluster.host("server1").start();
     await lab.until("the agent is back", () => isReady(SERVERS));
   });
 

@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { BATON } from "../../kit/baton.ts";
-import { run, signalTo } from "../../kit/commands.ts";
-import { happensWithin } from "../../kit/wait.ts";
+import { run } from "../../kit/commands.ts";
 import { Network, removeNamespaces } from "../../lab/network/network.ts";
+import { until } from "../../kit/wait.ts";
+import { Cluster } from "../../kit/cluster.ts";
+import { loopback, type LoopbackCluster } from "../../kit/loopback.ts";
 
 export const VIP = "10.1.0.20";
 export const SERVERS = ["server1", "server2", "server3"] as const;
@@ -31,10 +33,9 @@ ${SERVERS.map((name) => ` neighbor ${ipOf(name)} remote-as 65001\n neighbor ${ip
  neighbor ${ipOf(MULTIHOP)} update-source ${ROUTER}
 `;
 
-function clusterFile(directory: string, home: string, timing: string): string {
+function clusterFile(timing: string): string {
   return `cluster: routed
-key: ${directory}/baton.key
-state: ${home}/state
+state: state
 timing: ${timing}
 emergencyStop: stop-service
 servers: { ${SERVERS.map((name) => `${name}: { interconnect: ${ipOf(name)} }`).join(", ")} }
@@ -67,11 +68,16 @@ const WITH_AWS = `        routeServer: ${ROUTE_SERVER}
 
 /** The lab. */
 export class RoutedLab implements AsyncDisposable {
-  readonly #agents = new Map<string, Deno.ChildProcess>();
   readonly #children: Deno.ChildProcess[] = [];
-  #envs: Record<string, Record<string, string>> = {};
+  /** The environment of each server's agent, to which `startEc2` adds. */
+  readonly #envs: Record<string, Record<string, string>> = {};
 
-  private constructor(readonly network: Network, readonly directory: string, private readonly prefix: string) {}
+  private constructor(
+    readonly network: Network,
+    readonly cluster: LoopbackCluster,
+    private readonly prefix: string,
+    readonly directory = cluster.directory,
+  ) {}
 
   /** Creates the network and the files. Nothing runs yet. */
   static async make(timing: string): Promise<RoutedLab> {
@@ -80,15 +86,18 @@ export class RoutedLab implements AsyncDisposable {
       name: "router",
       ip: ROUTER,
     }];
-    const directory = await Deno.makeTempDir({ prefix: "baton-bgp-" });
-    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+    const lab = new RoutedLab(await Network.make(prefix, hosts), await Cluster.on(loopback), prefix);
     for (const name of SERVERS) {
-      const home = join(directory, name);
-      await Deno.mkdir(home);
-      await Deno.writeTextFile(join(home, "cluster.yaml"), clusterFile(directory, home, timing));
-      await Deno.writeTextFile(join(home, "bird.conf"), `router id ${ipOf(name)};\nprotocol device {}\n`);
+      await lab.cluster.add(name, clusterFile(timing), {
+        isReal: true,
+        command: ["ip", "netns", "exec", lab.network.namespace(name), ...BATON],
+        // Each namespace has the default address of the status to itself.
+        runOptions: [],
+        env: lab.#envs[name] = {},
+        files: { "bird.conf": `router id ${ipOf(name)};\nprotocol device {}\n` },
+      });
     }
-    return new RoutedLab(await Network.make(prefix, hosts), directory, prefix);
+    return lab;
   }
 
   async startRouter(): Promise<void> {
@@ -120,8 +129,8 @@ export class RoutedLab implements AsyncDisposable {
     for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
       if ((line += text).endsWith("\n")) break;
     }
-    this.#envs = JSON.parse(line);
     for (const name of SERVERS) {
+      Object.assign(this.#envs[name]!, JSON.parse(line)[name]);
       await Deno.writeTextFile(join(this.directory, name, "cluster.yaml"), WITH_AWS, { append: true });
     }
     const input = child.stdin.getWriter();
@@ -151,22 +160,9 @@ export class RoutedLab implements AsyncDisposable {
     return run(["birdc", "-s", join(this.directory, server, "bird.ctl"), ...words]);
   }
 
-  startAgent(server: string): void {
-    this.#agents.set(
-      server,
-      this.#spawn(server, [...BATON, "run", ...this.#file(server), "--server", server, "--no-power"]),
-    );
-  }
-
-  killAgent(server: string): void {
-    signalTo(this.#agents.get(server)!.pid, "SIGKILL");
-  }
-
   /** Runs a command on a server. Returns its output as one line, whatever its exit status is. */
   async baton(server: string, ...words: string[]): Promise<string> {
-    const args = ["netns", "exec", this.network.namespace(server), ...BATON, ...words, ...this.#file(server)];
-    const { stdout, stderr } = await new Deno.Command("ip", { args }).output();
-    return [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("").replaceAll(/\s+/g, " ");
+    return (await this.cluster.host(server).baton(...words)).text.replaceAll(/\s+/g, " ");
   }
 
   /** Returns the servers to which the kernel of the router sends the packets for the VIP. */
@@ -184,24 +180,21 @@ export class RoutedLab implements AsyncDisposable {
 
   /** Waits until something is true. Throws with the logs if it takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    if (await happensWithin(WAIT_TIMEOUT_MS, isTrue)) return;
-    throw new Error(`it did not happen: ${what}\n${await run(["sh", "-c", 'tail -n 15 "$0"/*.log', this.directory])}`);
+    const describeFailure = () =>
+      run(["sh", "-c", 'tail -n 15 "$0"/*.log "$0"/*/agent.log 2>&1; true', this.directory]);
+    await until(what, isTrue, { withinMs: WAIT_TIMEOUT_MS, everyMs: 20, describeFailure });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await removeNamespaces(this.prefix);
     await Promise.all(this.#children.map(({ status }) => status));
-    await Deno.remove(this.directory, { recursive: true });
-  }
-
-  #file(server: string): string[] {
-    return ["-c", join(this.directory, server, "cluster.yaml")];
+    await this.cluster.close();
   }
 
   #spawn(host: string, command: readonly string[]): Deno.ChildProcess {
     const inside = ["ip", "netns", "exec", this.network.namespace(host), ...command];
     const args = ["-c", 'exec "$@" >>"$0" 2>&1', join(this.directory, `${host}.log`), ...inside];
-    const child = new Deno.Command("sh", { args, env: this.#envs[host] ?? {}, stdin: "null" }).spawn();
+    const child = new Deno.Command("sh", { args, stdin: "null" }).spawn();
     this.#children.push(child);
     return child;
   }

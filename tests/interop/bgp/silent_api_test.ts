@@ -20,10 +20,9 @@ Deno.test(
       await Deno.mkdir(`${lab.directory}/${server}/bird`);
       await lab.include(server);
       await lab.startBird(server);
-      lab.startAgent(server);
+      lab.cluster.host(server).start();
     }
-    const logs = (servers: readonly string[]) =>
-      servers.map((name) => Deno.readTextFileSync(`${lab.directory}/${name}.log`));
+    const logs = (servers: readonly string[]) => servers.map((name) => lab.cluster.host(name).log());
     const [activeServer, ...others] = SERVERS;
     await lab.until("all sessions are up", () => lab.hasBfd(SERVERS));
     for (const group of ["web", "byApi"]) {

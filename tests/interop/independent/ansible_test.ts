@@ -79,5 +79,5 @@ groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit
     assert.match(bad.said, /cluster\.yaml:3:/);
     await all("nothing has changed", ({ file }) => file.generation === 1);
     assert.equal(await Deno.readTextFile(join(kit.directory, "starts")), "\n");
-  }, () => Promise.all(kit.hosts.map((one) => one.stop())));
+  });
 });

@@ -8,6 +8,7 @@ import { viewOf } from "../../unit/http/agent_view.ts";
 import { sampleOutage } from "../../unit/http/sample_outage.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { pythonEnv } from "./python_env.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const DOCUMENT = fileURLToPath(new URL("../../../docs/openapi.json", import.meta.url));
 const TOKEN = "f".repeat(64);
@@ -27,15 +28,6 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
   const text = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
   assert.ok(success, text.slice(-8_000));
   return text;
-}
-
-async function inDirectory(work: (dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
-    await work(dir);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
 }
 
 Deno.test("a linter finds no error or warning in the document", () =>

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
+import type { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { eipTopology, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { AwsCli } from "./aws_cli.ts";
 import { clientEnv } from "./moto.ts";
-import { allReady, answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 const VIP_BLOCK = "10.1.0.20/32";
 const [ENI1, ENI2] = ["eni-4bc00502", "eni-5a3a7902"];
@@ -92,61 +93,52 @@ Deno.test("aws cli: changes the sandbox, and gets the error for a refused change
 });
 
 /** The latest log lines of the demo's agents. */
-async function logs(cluster: DemoCluster): Promise<string> {
-  const texts = await Promise.all(
-    cluster.machines.map(({ directory }) => Deno.readTextFile(`${directory}/agent.log`).catch(() => "")),
-  );
-  return texts.map((text) => text.split("\n").slice(-25).join("\n")).join("\n---\n");
+function logs(cluster: DemoCluster): string {
+  return cluster.machines.map((machine) => machine.log().split("\n").slice(-25).join("\n")).join("\n---\n");
 }
 
 /** Changes AWS with the CLI under a running cluster. The monitor detects the change and repairs it in place. */
 async function assertRepaired(kind: "vip" | "eip", steal: string[], monitor: string, noticed: RegExp): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-cli-" });
-  const cluster = await DemoCluster.make(kind, directory);
+  await using cluster = await demoCluster(kind);
   const [server1, server2] = cluster.machines as [Machine, Machine];
-  try {
-    cluster.observer.start();
-    server1.start();
-    server2.start();
-    const describeLogs = () => logs(cluster);
-    await ensureActiveOn(server1, [server2], cluster.observer);
-    await until("both are ready", () => allReady(server1), { describeFailure: describeLogs });
-    const monitorIsNormal = async () =>
-      (await server1.status())?.view.monitors.find(({ name }) => name === monitor)?.status === "normal";
-    await until("the monitor has looked", monitorIsNormal, { describeFailure: describeLogs });
-    const monitorLines = async () =>
-      (await answerOf(server1)).reasons.filter((reason) => reason.monitor === monitor).map(({ text }) => text);
-    assert.ok(!(await monitorLines()).some((text) => noticed.test(text)), "the error was there before");
+  cluster.observer.start();
+  server1.start();
+  server2.start();
+  const describeLogs = () => logs(cluster);
+  await ensureActiveOn(server1, [server2], cluster.observer);
+  await until("both are ready", () => allReady(server1), { describeFailure: describeLogs });
+  const monitorIsNormal = async () =>
+    (await server1.status())?.view.monitors.find(({ name }) => name === monitor)?.status === "normal";
+  await until("the monitor has looked", monitorIsNormal, { describeFailure: describeLogs });
+  const monitorLines = async () =>
+    (await answerOf(server1)).reasons.filter((reason) => reason.monitor === monitor).map(({ text }) => text);
+  assert.ok(!(await monitorLines()).some((text) => noticed.test(text)), "the error was there before");
 
-    const cli = new AwsCli(cluster.sandbox.endpoint("server2"), clientEnv(cluster.sandbox.endpoint("server2")));
-    await cli.ec2(...steal);
-    await until("the monitor reports it", async () => (await monitorLines()).some((text) => noticed.test(text)), {
-      describeFailure: describeLogs,
-    });
-    await until(
-      "the address leads to server1 again, and the monitor is content",
-      async () => cluster.target() === "server1" && await online(server1) && await monitorIsNormal(),
-      { describeFailure: describeLogs },
+  const cli = new AwsCli(cluster.sandbox.endpoint("server2"), clientEnv(cluster.sandbox.endpoint("server2")));
+  await cli.ec2(...steal);
+  await until("the monitor reports it", async () => (await monitorLines()).some((text) => noticed.test(text)), {
+    describeFailure: describeLogs,
+  });
+  await until(
+    "the address leads to server1 again, and the monitor is content",
+    async () => cluster.target() === "server1" && await online(server1) && await monitorIsNormal(),
+    { describeFailure: describeLogs },
+  );
+  const texts = await monitorLines();
+  assert.match(texts.findLast((text) => noticed.test(text))!, /was repaired in place/);
+  assert.doesNotMatch(texts.join("\n"), /reactivation/);
+  assert.deepEqual(cluster.observer.activeServers(), ["server1"], "the group did not move");
+  assert.equal(cluster.observer.overlaps, 0);
+  if (kind === "vip") {
+    const seen = await cli.ec2(
+      "describe-route-tables",
+      "--query",
+      `RouteTables[].Routes[?DestinationCidrBlock=='${VIP_BLOCK}'].NetworkInterfaceId[]`,
     );
-    const texts = await monitorLines();
-    assert.match(texts.findLast((text) => noticed.test(text))!, /was repaired in place/);
-    assert.doesNotMatch(texts.join("\n"), /reactivation/);
-    assert.deepEqual(cluster.observer.activeServers(), ["server1"], "the group did not move");
-    assert.equal(cluster.observer.overlaps, 0);
-    if (kind === "vip") {
-      const seen = await cli.ec2(
-        "describe-route-tables",
-        "--query",
-        `RouteTables[].Routes[?DestinationCidrBlock=='${VIP_BLOCK}'].NetworkInterfaceId[]`,
-      );
-      assert.deepEqual(seen.flat(), [ENI1, ENI1, ENI1]);
-    } else {
-      const seen = await cli.ec2("describe-addresses", "--query", "Addresses[].NetworkInterfaceId");
-      assert.deepEqual(seen, [EIP_ENIS[0]]);
-    }
-  } finally {
-    await cluster.close();
-    await Deno.remove(directory, { recursive: true });
+    assert.deepEqual(seen.flat(), [ENI1, ENI1, ENI1]);
+  } else {
+    const seen = await cli.ec2("describe-addresses", "--query", "Addresses[].NetworkInterfaceId");
+    assert.deepEqual(seen, [EIP_ENIS[0]]);
   }
 }
 

@@ -8,6 +8,7 @@ import type { AwsCli } from "./aws_cli.ts";
 import { REGION } from "./moto.ts";
 import { pythonEnv } from "./python_env.ts";
 import { deployed, template, ZONES } from "./stack.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const VIP = await Deno.readTextFile(join(ROOT, "examples", "guide-vip.yaml"));
@@ -40,15 +41,6 @@ const INSTALLED = {
 
 /** The time limit of cfn-lint. In milliseconds. */
 const LINT_MS = 120_000;
-
-async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
-    await work(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-}
 
 async function lint(...paths: string[]): Promise<{ status: number; printed: string }> {
   const { directory } = await pythonEnv();

@@ -14,6 +14,7 @@ import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { classify } from "../../../core/aws/failure.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { REGION } from "./moto.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /** The endpoints that the script runs against. */
 export type EndpointName = "sandbox" | "moto";
@@ -119,7 +120,7 @@ export class Conversation {
     for (let attempt = 1; attempt < MAX_POLLS; attempt++) {
       const seen = await request().then(see, () => undefined);
       if (isDeepStrictEqual(this.plain(seen), wanted)) break;
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      await sleep(POLL_INTERVAL_MS);
     }
     await this.expectResponse(title, request(), see, expected, difference);
   }

@@ -6,6 +6,7 @@
  */
 import { join } from "node:path";
 import { freePort } from "../../../sandbox/demo/ports.ts";
+import { happensWithin } from "../../kit/wait.ts";
 
 /** The PEM files for TLS with client certificates. */
 export interface EtcdTls {
@@ -108,23 +109,19 @@ export class Etcd implements AsyncDisposable {
   /** True once it listens; false when it has exited or does not listen in time. */
   async #answers(): Promise<boolean> {
     let ended = false;
-    const status = this.#process.status.then(() => ended = true);
-    for (const startedMs = performance.now(); performance.now() - startedMs < START_MS && !ended;) {
-      try {
-        if (this.tls) {
-          (await Deno.connect({ hostname: this.host, port: this.port })).close();
-          return true;
-        }
-        await this.ask("/v3/kv/range", { key: btoa("up") });
-        return true;
-      } catch (error) {
-        // With authentication on, it answers that there is no user.
-        if (error instanceof Error && /user name is empty/.test(error.message)) return true;
-      }
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    void this.#process.status.then(() => ended = true);
+    return await happensWithin(START_MS, async () => ended || await this.#listens(), POLL_INTERVAL_MS) && !ended;
+  }
+
+  async #listens(): Promise<boolean> {
+    try {
+      if (this.tls) (await Deno.connect({ hostname: this.host, port: this.port })).close();
+      else await this.ask("/v3/kv/range", { key: btoa("up") });
+      return true;
+    } catch (error) {
+      // With authentication on, it answers that there is no user.
+      return error instanceof Error && /user name is empty/.test(error.message);
     }
-    if (ended) await status;
-    return false;
   }
 
   async #kill(): Promise<void> {

@@ -8,17 +8,9 @@ import { Relay } from "../../integration/conformance/relay.ts";
 import { parsed } from "../../integration/conformance/witness_suite.ts";
 import { certificates } from "../../integration/plugins/certificates.ts";
 import { Etcd } from "./etcd.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const options = (written: Partial<EtcdOptions>) => parsed(etcd.options, written) as unknown as EtcdOptions;
-
-async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-etcd-files-" });
-  try {
-    await work(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-}
 
 Deno.test("witness etcd: reads and writes skip a member that refuses connections", async () => {
   await using server = await Etcd.start();

@@ -6,6 +6,8 @@
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { pythonEnv } from "./python_env.ts";
+import { happensWithin } from "../../kit/wait.ts";
+import { getDirectly } from "../../../sandbox/demo/ask_directly.ts";
 
 /** A running moto. */
 export interface Moto extends AsyncDisposable {
@@ -65,17 +67,9 @@ class MotoProcess implements Moto {
 
   /** True once it answers; false when it has exited or does not answer in time. */
   async answers(): Promise<boolean> {
-    for (const startedMs = performance.now(); performance.now() - startedMs < START_MS && !this.#ended;) {
-      try {
-        const response = await fetch(`${this.url}/moto-api/data.json`, { signal: AbortSignal.timeout(5_000) });
-        await response.body?.cancel();
-        if (response.ok) return true;
-      } catch {
-        // Not yet.
-      }
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-    }
-    return false;
+    const isOk = () =>
+      getDirectly(`${this.url}/moto-api/data.json`, 5_000).then(({ status }) => status === 200, () => false);
+    return await happensWithin(START_MS, () => this.#ended || isOk(), POLL_INTERVAL_MS) && !this.#ended;
   }
 
   async #listen(): Promise<void> {

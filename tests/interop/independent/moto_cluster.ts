@@ -5,10 +5,10 @@
  * @module
  */
 import { EC2Client } from "@aws-sdk/client-ec2";
-import { Machine } from "../../../sandbox/demo/machine.ts";
+import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { Cluster } from "../../kit/cluster.ts";
-import { loopback } from "../../kit/loopback.ts";
+import { loopback, type LoopbackCluster } from "../../kit/loopback.ts";
 import { type Moto, REGION } from "./moto.ts";
 import { buildNetwork, type Network } from "./network.ts";
 
@@ -27,7 +27,7 @@ export class MotoCluster implements AsyncDisposable {
 
   private constructor(
     readonly net: Network,
-    private readonly kit: Cluster<Machine>,
+    private readonly kit: LoopbackCluster,
     readonly machines = kit.hosts,
     readonly directory = kit.directory,
   ) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { AwsCli } from "./aws_cli.ts";
 import { startMoto } from "./moto.ts";
 import { MotoCluster, VIP } from "./moto_cluster.ts";
-import { allReady, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { allReady, ensureActiveOn, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
 
 /** Where clients are sent, according to the AWS CLI: the interfaces of all routes of the VIP, or of the Elastic IP. */

@@ -5,7 +5,7 @@
  * @module
  */
 import * as aws from "@aws-sdk/client-ec2";
-import { setTimeout as pause } from "node:timers/promises";
+import { until } from "../../kit/wait.ts";
 
 /** The VIP's own block, outside the VPC. */
 export const VIP_BLOCK = "10.9.0.20/32";
@@ -109,12 +109,10 @@ async function buildServer(client: aws.EC2Client, vpc: string, zone: string, ind
 }
 
 async function awaitRunning(client: aws.EC2Client, instance: string): Promise<void> {
-  for (let attempt = 0; attempt < MAX_POLLS; attempt++) {
+  await until(`${instance} runs`, async () => {
     const { Reservations } = await client.send(new aws.DescribeInstancesCommand({ InstanceIds: [instance] }));
-    if (Reservations?.[0]?.Instances?.[0]?.State?.Name === "running") return;
-    await pause(POLL_INTERVAL_MS);
-  }
-  throw new Error(`${instance} is not running after ${MAX_POLLS * POLL_INTERVAL_MS} ms`);
+    return Reservations?.[0]?.Instances?.[0]?.State?.Name === "running";
+  }, { withinMs: MAX_POLLS * POLL_INTERVAL_MS, everyMs: POLL_INTERVAL_MS });
 }
 
 function idOf(text: string | undefined): string {

@@ -8,6 +8,7 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { happensWithin } from "../../kit/wait.ts";
 
 /** A virtual environment that is complete. */
 export interface PythonEnv {
@@ -88,10 +89,7 @@ async function run(command: string, args: string[], otherwise: string): Promise<
 /** Takes the lock, so that two concurrent runs install only once. */
 async function locked(path: string): Promise<Deno.FsFile> {
   const file = await Deno.open(path, { create: true, write: true });
-  for (let waitedMs = 0; waitedMs < INSTALL_MS; waitedMs += LOCK_RETRY_MS) {
-    if (await file.tryLock(true)) return file;
-    await new Promise((resolve) => setTimeout(resolve, LOCK_RETRY_MS));
-  }
+  if (await happensWithin(INSTALL_MS, () => file.tryLock(true), LOCK_RETRY_MS)) return file;
   file.close();
   throw new Error(`another run has held ${path} for ${INSTALL_MS / 1_000} s; end it, or set BATON_VENV`);
 }

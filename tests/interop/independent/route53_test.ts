@@ -10,6 +10,7 @@ import { Fault } from "../../../core/base/fault.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { withEnv } from "../../integration/environment/variables.ts";
 import { REGION, startMoto } from "./moto.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const NAME = "db.example.com.";
 const FIRST: DnsRecord = { name: NAME, type: "A", ttlSeconds: 60, values: ["10.0.110.100"] };
@@ -50,7 +51,7 @@ async function conversation(zone: string): Promise<Record<string, unknown>> {
   await ask("gone", records.find(NAME, "A", signal));
   await ask("a name outside the zone", records.upsert({ ...FIRST, name: "db.example.net." }, { signal }));
   await ask("an unknown zone", new Route53Records("Z0UNKNOWN", { imds }).find(NAME, "A", signal));
-  await new Promise((resolve) => setTimeout(resolve, 60));
+  await sleep(60);
   await ask("in sync", records.isInSync(change, signal));
   const client = new Route53Client({
     region: REGION,

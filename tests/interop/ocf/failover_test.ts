@@ -1,10 +1,10 @@
 /** A distribution's OCF agent as a resource of a real cluster: two Baton agents on the sandbox. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
-import { answerOf, ensureActiveOn, online } from "../../kit/waiting.ts";
+import { answerOf, ensureActiveOn, jsonOf, online } from "../../kit/agents.ts";
 import { until } from "../../kit/wait.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 /** OCF agents whose effect is one file on each server, with the option that names the file. */
 const AGENTS: Readonly<Record<string, (file: string) => string>> = {
@@ -28,40 +28,34 @@ async function useAgent(agent: string, machine: Machine): Promise<void> {
 
 for (const agent of Object.keys(AGENTS)) {
   Deno.test(`${agent} of resource-agents: started, watched, recovered, failed over and stopped by two agents`, async () => {
-    const directory = await Deno.makeTempDir({ prefix: "baton-ocf-" });
-    const cluster = await DemoCluster.make("vip", directory);
+    await using cluster = await demoCluster("vip");
     const [one, two] = cluster.machines as [Machine, Machine];
-    try {
-      for (const machine of [one, two]) await useAgent(agent, machine);
-      one.start();
-      two.start();
-      await ensureActiveOn(one, [two]);
-      assert.deepEqual([await runs(one), await runs(two)], [true, false]);
+    for (const machine of [one, two]) await useAgent(agent, machine);
+    one.start();
+    two.start();
+    await ensureActiveOn(one, [two]);
+    assert.deepEqual([await runs(one), await runs(two)], [true, false]);
 
-      // Its monitor sees OCF_NOT_RUNNING, and the recovery starts it again.
-      await until("a check", async () => {
-        const { checks } = await (await fetch(`${one.statusUrl}/api/v1/status`)).json();
-        return checks.appw1?.verdict.status === "normal";
-      });
-      await Deno.remove(fileOf(one));
-      await until("the recovery", async () => await runs(one) && await online(one));
-      const { reasons } = await answerOf(one);
-      assert.ok(
-        reasons.some(({ text }) => /appw1.*not running/.test(text)),
-        reasons.map(({ text }) => text).join("\n"),
-      );
+    // Its monitor sees OCF_NOT_RUNNING, and the recovery starts it again.
+    await until("a check", async () => {
+      const { checks } = await jsonOf(one);
+      return checks.appw1?.verdict.status === "normal";
+    });
+    await Deno.remove(fileOf(one));
+    await until("the recovery", async () => await runs(one) && await online(one));
+    const { reasons } = await answerOf(one);
+    assert.ok(
+      reasons.some(({ text }) => /appw1.*not running/.test(text)),
+      reasons.map(({ text }) => text).join("\n"),
+    );
 
-      // Without a graceful stop, the dead man's switch runs the OCF agent's stop action.
-      await one.kill();
-      await until("the switch has stopped it on server1", async () => !await runs(one));
-      await until("server2 carries", () => online(two));
-      assert.ok(await runs(two));
+    // Without a graceful stop, the dead man's switch runs the OCF agent's stop action.
+    await one.kill();
+    await until("the switch has stopped it on server1", async () => !await runs(one));
+    await until("server2 carries", () => online(two));
+    assert.ok(await runs(two));
 
-      assert.equal(await two.stop(), 0);
-      assert.equal(await runs(two), false);
-    } finally {
-      await cluster.close();
-      await Deno.remove(directory, { recursive: true });
-    }
+    assert.equal(await two.stop(), 0);
+    assert.equal(await runs(two), false);
   });
 }

@@ -12,6 +12,7 @@ import { loadPlugin } from "../../../core/plugin/registry.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { builtIns, families } from "../../../plugins/mod.ts";
 import { ocfTypes } from "../../../plugins/ocf/family.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const os = await createOs();
 const sources = { builtIns, dropInDirs: [], families: families(os) };
@@ -82,15 +83,11 @@ Deno.test("every agent that is installed has meta-data that can be used", async 
   assert.deepEqual(broken, []);
 });
 
-Deno.test("Dummy: start, monitor, stop and the dead man's switch", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-ocf-" });
-  const state = join(directory, "state");
-  try {
+Deno.test("Dummy: start, monitor, stop and the dead man's switch", () =>
+  inDirectory(async (directory) => {
+    const state = join(directory, "state");
     await exercise("ocf:heartbeat:Dummy", { state }, () => Deno.stat(state).then(() => true, () => false));
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 Deno.test("IPaddr2: an address in a network namespace", async () => {
   const namespace = `baton-ocf-${crypto.randomUUID().slice(0, 8)}`;

@@ -11,10 +11,11 @@ import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
 import type { CheckContext } from "../../../core/plugin/check_context.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
-import { batonCommand } from "../../kit/baton.ts";
 import { createBench, type TestBench } from "../../integration/conformance/bench.ts";
-import { freePorts } from "../../unit/agent/helpers.ts";
 import { sleep, until } from "../../kit/wait.ts";
+import { Cluster } from "../../kit/cluster.ts";
+import { loopback } from "../../kit/loopback.ts";
+import { freePort } from "../../../sandbox/demo/ports.ts";
 
 export const PASSWORD = "correct-horse";
 /** Runs a program without root, which the databases refuse. */
@@ -23,7 +24,7 @@ export const AS_NOBODY: readonly string[] = ["setpriv", "--reuid=nobody", "--reg
 type Written = Record<string, unknown>;
 
 export class ServerFixture<Options> implements AsyncDisposable {
-  readonly port: number = freePorts(1)[0]!;
+  readonly port: number = freePort();
   readonly #parts = new AsyncDisposableStack();
   #server: Deno.ChildProcess | undefined;
 
@@ -114,28 +115,23 @@ export class ServerFixture<Options> implements AsyncDisposable {
 
   /** Runs an agent, from `BATON_EXECUTABLE` if that is set, until this monitor passes. */
   async passesInAgent(monitor: Written): Promise<void> {
-    const { folder: directory } = this.bench;
-    const [heartbeats, http] = freePorts(2);
+    await using cluster = await Cluster.on(loopback);
+    const password = String(monitor.password).replace(/^file:/, () => `file:${this.bench.folder}/`);
     const file = {
       cluster: "lab",
       state: "state",
-      servers: { a: { interconnect: `127.0.0.1:${heartbeats}` } },
-      status: `127.0.0.1:${http}`,
+      servers: { a: { interconnect: `127.0.0.1:${freePort()}` } },
       groups: { main: { resources: { app: { type: "script", start: ["true"], stop: ["true"] } } } },
-      monitors: { db: { port: this.port, interval: "1s", ...monitor } },
+      monitors: { db: { port: this.port, interval: "1s", ...monitor, password } },
     };
-    await this.secret("baton.key", "ab".repeat(32));
-    await this.secret("cluster.yaml", JSON.stringify(file));
-    await using agent = batonCommand(["run", "--no-power", "--server", "a"], {
-      cwd: directory,
-      env: { BATON_SANDBOX: directory, AWS_EC2_METADATA_DISABLED: "true" },
-      stdout: "null",
-    }).spawn();
-    const status = (): Promise<string> =>
-      sleep(200).then(() => fetch(`http://127.0.0.1:${http}/api/v1/status`)).then((answer) => answer.text(), () => "");
-    await until(`agent ${agent.pid} logs in`, async () => (await status()).includes("answers queries"), {
+    const machine = await cluster.add("a", JSON.stringify(file), { env: { AWS_EC2_METADATA_DISABLED: "true" } });
+    machine.start("--no-power");
+    await until("the agent logs in", async () => JSON.stringify(await machine.status()).includes("answers queries"), {
       withinMs: 30_000,
+      everyMs: 200,
+      describeFailure: () => cluster.logs(),
     });
+    await machine.stop();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -5,9 +5,9 @@ import { hasNoClients } from "../../../core/agent/monitors/client_traffic.ts";
 import { RECIPES, SAMPLE_ADDRESS } from "../../../core/features/setup/init/recipes.ts";
 import http from "../../../plugins/http/monitor.ts";
 import tcp from "../../../plugins/tcp/monitor.ts";
-import { freePorts } from "../../unit/agent/helpers.ts";
 import { sleep, until } from "../../kit/wait.ts";
 import { ServerFixture } from "./fixture.ts";
+import { freePort } from "../../../sandbox/demo/ports.ts";
 
 const LIMIT = 8;
 
@@ -57,7 +57,7 @@ Deno.test("recipes: nginx", async () => {
 Deno.test("recipes: an nginx that closes every connection is full only while it has clients", async () => {
   await using nginx = await ServerFixture.create(http);
   const { directory, port } = nginx, check = { ...checkOf("nginx", port), url: `http://127.0.0.1:${port}/` };
-  const otherPort = freePorts(1)[0]!;
+  const otherPort = freePort();
   await Deno.writeTextFile(
     `${directory}/nginx.conf`,
     `daemon off; master_process off; pid pid; events {}
@@ -80,7 +80,7 @@ Deno.test("recipes: an nginx that closes every connection is full only while it 
 
 Deno.test("recipes: HAProxy", async () => {
   await using haproxy = await ServerFixture.create(tcp);
-  const { directory, port } = haproxy, check = checkOf("haproxy", port), clientPort = freePorts(1)[0]!;
+  const { directory, port } = haproxy, check = checkOf("haproxy", port), clientPort = freePort();
   await Deno.writeTextFile(`${directory}/haproxy.cfg`, `global\n  maxconn ${LIMIT}\ndefaults\n  mode http\n`);
   const setup = RECIPES.haproxy!.match(/printf .*/g)!.join("\n").replaceAll("/etc/haproxy/", "")
     .replace("127.0.0.1:80", `127.0.0.1:${port}`).replace(`${SAMPLE_ADDRESS}:80`, `127.0.0.1:${clientPort}`)

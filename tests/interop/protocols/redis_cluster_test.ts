@@ -43,7 +43,7 @@ for (const flavor of FLAVORS) {
     // The existing link keeps the standby ready, but it can't open the one for the handover.
     await b.cli("config", "set", "masterauth", "wrong");
     assert.ok(!(await a.baton("drain", a.name)).success);
-    await site.until("b refuses", () => b.log.includes("db.force"));
+    await site.until("b refuses", () => b.machine.log().includes("db.force"));
     await site.serves(a);
   });
 
@@ -53,11 +53,11 @@ for (const flavor of FLAVORS) {
       const [a, b] = await site.run();
       if (standby === "drained") assert.ok((await a.baton("drain", b.name)).success);
       await a.cli("set", "latest", "1");
-      await a.stopAgent();
+      await a.machine.stop();
       await a.restart();
       a.startAgent();
-      await site.until("a decides", () => a.holdsAddress || a.log.includes("db.force"));
-      assert.ok(a.holdsAddress, a.log);
+      await site.until("a decides", () => a.holdsAddress || a.machine.log().includes("db.force"));
+      assert.ok(a.holdsAddress, a.machine.log());
       await a.shows("state=online");
       await b.shows("master_link_status:up");
       await a.restart();
@@ -70,7 +70,7 @@ for (const flavor of FLAVORS) {
     await using site = await Site.create(flavor, "ab", { failover: "manual" });
     const [a, b] = await site.run();
     await a.kill();
-    await site.until("a gives up", () => a.log.includes("Released main"));
+    await site.until("a gives up", () => a.machine.log().includes("Released main"));
     const { success, text } = await move(a, b, "--force");
     assert.ok(success, text);
     await site.serves(b);
@@ -82,7 +82,7 @@ for (const flavor of FLAVORS) {
     await b.cutOff();
     await a.cli("set", "latest", "1");
     assert.ok(!(await move(a, b, "--force")).success);
-    await site.until("b gives up", () => b.log.includes("Released main"));
+    await site.until("b gives up", () => b.machine.log().includes("Released main"));
     assert.ok((await move(b, a)).success);
     assert.equal(await a.cli("get", "latest"), "1");
   });
@@ -93,7 +93,7 @@ for (const flavor of FLAVORS) {
     const [a] = await site.run();
     assert.equal(await a.cli("debug", "sleep", "12"), "OK");
     await site.settled();
-    assert.ok(!a.log.includes("Stopped the resource"), a.log);
+    assert.ok(!a.machine.log().includes("Stopped the resource"), a.machine.log());
   });
 
   Deno.test(`${flavor}: a forced drain to a standby that is behind waits until it is ended`, async () => {
@@ -104,7 +104,7 @@ for (const flavor of FLAVORS) {
     await a.baton("drain", a.name, "--force", "--wait", "1");
     await site.until("b has tried again", async () => {
       assert.ok(!await b.isPrimary());
-      return b.log.split("Released main").length > 2;
+      return b.machine.log().split("Released main").length > 2;
     });
     assert.ok((await a.baton("undrain", a.name)).success);
     await site.serves(a);
@@ -136,7 +136,7 @@ for (const flavor of FLAVORS) {
 
     await b.cli("config", "set", "masterauth", PASSWORD);
     await site.settled();
-    await b.stopAgent();
+    await b.machine.stop();
     await a.restart();
     await site.serves(a);
     await b.kill();
@@ -150,11 +150,11 @@ for (const flavor of FLAVORS) {
     const [a, b] = await site.run();
     await b.restartEmpty("masterauth wrong");
     await a.kill();
-    await a.stopAgent();
-    await site.until("b refuses", () => b.log.includes("db.force"));
+    await a.machine.stop();
+    await site.until("b refuses", () => b.machine.log().includes("db.force"));
     assert.ok(!b.holdsAddress && !await b.isPrimary());
     assert.match((await b.baton("status")).text, /is\s+empty/);
-    const order = join(b.directory, "state/db.force");
+    const order = join(b.machine.directory, "state/db.force");
     await Deno.writeTextFile(order, "");
     await b.baton("start", "main");
     await site.serves(b);
@@ -182,7 +182,7 @@ for (const flavor of FLAVORS) {
     await b.compact();
     await b.restart(...SLOW_LOAD);
     await a.kill();
-    await a.stopAgent();
+    await a.machine.stop();
     await site.until(
       "b starts the group",
       async () => (await b.view()).groups[0].resources[0].status === "online-pending",
@@ -199,7 +199,7 @@ for (const flavor of FLAVORS) {
     await b.cutOff();
     await a.cli("set", "latest", "1");
     await site.until("c replicates", async () => await c.cli("get", "latest") === "1");
-    await a.stopAgent("SIGKILL");
+    await a.machine.kill();
     await site.serves(c);
     assert.match(await a.cli("set", "x", "1"), /^READONLY/);
   });

@@ -17,7 +17,7 @@ for (const flavor of FLAVORS) {
     await site.settled();
 
     for (const server of [a, b]) await server.cli("acl", "setuser", "baton", "resetpass", ">another");
-    await site.until("the login is refused", () => b.log.includes("WRONGPASS"));
+    await site.until("the login is refused", () => b.machine.log().includes("WRONGPASS"));
     for (const server of [a, b]) {
       await Deno.writeTextFile(join(server.directory, "password"), "another");
       await server.cli("client", "kill", "user", "baton");

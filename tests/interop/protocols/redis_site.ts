@@ -1,74 +1,47 @@
 /** Real agents on simulated machines, each with a real Redis. A relay plays the group's floating address. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
-import { join } from "node:path";
 import { Connection } from "../../../plugins/redis/connection.ts";
-import { BATON, batonCommand } from "../../kit/baton.ts";
+import { BATON } from "../../kit/baton.ts";
 import { sleep, until } from "../../kit/wait.ts";
-import { freePorts } from "../../unit/agent/helpers.ts";
 import { PASSWORD } from "./fixture.ts";
 import { ADDRESS, type Flavor, RedisServer } from "./redis_server.ts";
+import { Cluster } from "../../kit/cluster.ts";
+import { loopback, type LoopbackCluster } from "../../kit/loopback.ts";
+import { jsonOf } from "../../kit/agents.ts";
+import { freePort } from "../../../sandbox/demo/ports.ts";
+import type { Machine } from "../../../sandbox/demo/machine.ts";
 
 /** The relay follows this address, because a floating address can't be on loopback. */
 const SIMULATED_IP = "192.0.2.1";
 
+/** A Redis server, and the machine of the agent beside it. */
 export class Server extends RedisServer {
-  readonly ports: number[] = freePorts(2);
-  #agent: Deno.ChildProcess | undefined;
-  #exited: Promise<void> | undefined;
+  machine!: Machine;
 
   constructor(readonly name: string, ...redis: ConstructorParameters<typeof RedisServer>) {
     super(...redis);
   }
 
   get holdsAddress(): boolean {
-    return existsSync(join(this.directory, "nics/eth0/addresses", SIMULATED_IP));
+    return this.machine.addresses().includes(SIMULATED_IP);
   }
 
-  get log(): string {
-    return Deno.readTextFileSync(join(this.directory, "log"));
-  }
-
-  get #place(): Deno.CommandOptions {
-    return { cwd: this.directory, env: { BATON_SANDBOX: this.directory, AWS_EC2_METADATA_DISABLED: "true" } };
-  }
-
-  async install(file: object): Promise<void> {
-    await Deno.mkdir(join(this.directory, "nics/eth0/addresses"), { recursive: true });
-    const files = {
-      "cluster.yaml": JSON.stringify({ ...file, status: `127.0.0.1:${this.ports[1]}` }),
-      "baton.key": "ab".repeat(32),
-      "nics/eth0/mac": `02:00:00:00:00:0${this.name}`,
-      hostname: this.name,
-      log: "",
-    };
-    for (const [name, text] of Object.entries(files)) {
-      await Deno.writeTextFile(join(this.directory, name), text, { mode: 0o600 });
-    }
-  }
-
+  /** Its log includes its standard output, which must not show the password either. */
   startAgent(): void {
-    const args = ["-c", 'exec "$@" >>log 2>&1', "sh", ...BATON, "run", "--server", this.name];
-    this.#agent = new Deno.Command("sh", { ...this.#place, args, stdin: "null" }).spawn();
-    this.#exited = this.#agent.status.then(() => this.#agent = undefined);
+    this.machine.startAs(["sh", "-c", 'exec "$@" >&2', "sh", ...BATON]);
   }
 
-  async stopAgent(signal: Deno.Signal = "SIGTERM"): Promise<void> {
-    this.#agent?.kill(signal);
-    await this.#exited;
-  }
-
+  /** Runs a command against its agent. */
   async baton(...args: string[]): Promise<{ success: boolean; text: string }> {
-    const { success, stdout, stderr } = await batonCommand(args, this.#place).output();
-    return { success, text: await new Blob([stdout, stderr]).text() };
+    const { status, text } = await this.machine.ask(...args);
+    return { success: status === 0, text };
   }
 
   /** Returns the cluster as the agent sees it; undefined if it does not answer. */
   async view() {
-    const answer = await fetch(`http://127.0.0.1:${this.ports[1]}/api/v1/status`).catch(() => undefined);
-    return (await answer?.json())?.view;
+    return (await jsonOf(this.machine).catch(() => undefined))?.view;
   }
 }
 
@@ -77,20 +50,20 @@ export function move(from: Server, to: Server, ...more: string[]): ReturnType<Se
 }
 
 export class Site implements AsyncDisposable {
-  readonly port: number = freePorts(1)[0]!;
+  readonly port: number = freePort();
   readonly servers: Server[];
   /** The delay of the replication through the address. What is on its way when the address moves is lost. */
   lagMs = 0;
   readonly #sockets = new Set<Socket>();
   readonly #relay = createServer((client) => this.#forward(client)).listen(this.port, ADDRESS);
 
-  private constructor(flavor: Flavor, names: string) {
+  private constructor(private readonly cluster: LoopbackCluster, flavor: Flavor, names: string) {
     this.servers = [...names].map((name, index) => new Server(name, flavor, `127.0.0.${11 + index}`, this.port));
   }
 
   /** Starts the Redis servers, but no agent. */
   static async create(flavor: Flavor, names = "ab", groupKeys = {}, resourceKeys = {}): Promise<Site> {
-    const site = new Site(flavor, names);
+    const site = new Site(await Cluster.on(loopback), flavor, names);
     const each = (value: (server: Server) => object) =>
       Object.fromEntries(site.servers.map((server) => [server.name, value(server)]));
     const shared = { replicaOf: ADDRESS, service: "baton-test-none", ...resourceKeys };
@@ -98,14 +71,12 @@ export class Site implements AsyncDisposable {
       db: { type: "redis", ...shared, individually: each(({ login }) => login) },
       vip: { type: "floating-ip", ip: SIMULATED_IP, nic: "eth0", probe: "50ms" },
     };
-    const servers = each(({ host, ports }) => ({ interconnect: `${host}:${ports[0]}` }));
+    const servers = each(({ host }) => ({ interconnect: `${host}:${freePort()}` }));
+    const groups = { main: { stopTime: "5s", resources, ...groupKeys } };
+    const file = JSON.stringify({ cluster: "lab", state: "state", servers, groups });
     for (const server of site.servers) {
-      await server.install({
-        cluster: "lab",
-        state: "state",
-        servers,
-        groups: { main: { stopTime: "5s", resources, ...groupKeys } },
-      });
+      const options = { mac: `02:00:00:00:00:0${server.name}`, env: { AWS_EC2_METADATA_DISABLED: "true" } };
+      server.machine = await site.cluster.add(server.name, file, options);
       await server.start();
     }
     return site;
@@ -120,8 +91,7 @@ export class Site implements AsyncDisposable {
   }
 
   async until(what: string, met: () => boolean | Promise<boolean>): Promise<void> {
-    const logs = () => this.servers.map(({ name, log }) => `${name}:\n${log.slice(-3_000)}`).join("\n");
-    await until(what, met, { withinMs: 120_000, everyMs: 100, describeFailure: () => Promise.resolve(logs()) });
+    await until(what, met, { withinMs: 120_000, everyMs: 100, describeFailure: () => this.cluster.logs() });
   }
 
   serves(server: Server): Promise<void> {
@@ -197,11 +167,12 @@ export class Site implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const server of this.servers) server.signal("SIGCONT");
-    await Promise.all(this.servers.map((server) => server.stopAgent()));
-    const logs = this.servers.map(({ log }) => log).join();
+    await Promise.all(this.servers.map(({ machine }) => machine.stop()));
+    const logs = this.servers.map(({ machine }) => machine.log()).join();
     const closed = once(this.#relay.close(), "close");
     for (const socket of this.#sockets) socket.destroy();
     await Promise.all([closed, ...this.servers.map((server) => server[Symbol.asyncDispose]())]);
+    await this.cluster.close();
     assert.ok(!logs.includes(PASSWORD), "an agent has logged the password");
   }
 }

@@ -8,15 +8,15 @@ import resource from "../../../plugins/redis/resource.ts";
 import { createBench } from "../../integration/conformance/bench.ts";
 import { monitorSuite } from "../../integration/conformance/monitor_suite.ts";
 import { resourceSuite } from "../../integration/conformance/resource_suite.ts";
-import { freePorts } from "../../unit/agent/helpers.ts";
 import { PASSWORD } from "./fixture.ts";
 import { ADDRESS, type Flavor, FLAVORS, RedisServer, SLOW_LOAD } from "./redis_server.ts";
+import { freePort } from "../../../sandbox/demo/ports.ts";
 
 const OWN = { replicaOf: ADDRESS, service: "baton-test-none" };
 const MANAGED = { role: "primary", managed: true };
 
 async function create(flavor: Flavor, more = {}) {
-  const [bench, server] = [await createBench(), new RedisServer(flavor, "127.0.0.1", freePorts(1)[0]!)];
+  const [bench, server] = [await createBench(), new RedisServer(flavor, "127.0.0.1", freePort())];
   await server.start();
   const parsed = ({ options }: typeof monitor | typeof resource, written: object) =>
     bench.context(parseOptions(options, { ...server.login, ...written }, { baseDir: "/" }).values as never);

@@ -25,7 +25,7 @@ async function withCluster(
     await work(cluster);
     assert.equal(cluster.overlaps, 0);
   } catch (thrown) {
-    console.log(await cluster.journals());
+    console.log(cluster.journals());
     throw thrown;
   } finally {
     await cluster.close();

@@ -7,6 +7,7 @@ import { diskWaits } from "../../../core/os/linux/process_io.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
 import { sleep, until } from "../../kit/wait.ts";
 import { SlowCluster } from "./slow_cluster.ts";
+import { replyOf } from "../../kit/agents.ts";
 
 /** Freezes a file system until the result is disposed of, or this process dies. */
 async function freeze(mount: string): Promise<AsyncDisposable> {
@@ -43,9 +44,7 @@ Deno.test("a group stays on a frozen disk while its check passes, and leaves whe
   const tieBreaker = cleanup.use(Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response()));
   const cluster = await SlowCluster.start(2, "standard", tieBreaker.addr.port, join(mount, "state"));
   cleanup.defer(() => cluster.close());
-  const status = async (server: string) =>
-    await (await fetch(`${cluster.kit.host(server).statusUrl}/api/v1/status`, { signal: AbortSignal.timeout(20_000) }))
-      .text();
+  const status = async (server: string) => (await replyOf(cluster.kit.host(server), "/api/v1/status", 20_000)).text;
   await cluster.watch(12_000);
   assert.deepEqual(cluster.activeServers(), ["server1"]);
   {

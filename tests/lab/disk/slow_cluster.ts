@@ -6,10 +6,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Lateness } from "../../../sandbox/demo/lateness.ts";
-import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { Cluster } from "../../kit/cluster.ts";
-import { loopback } from "../../kit/loopback.ts";
-import { freePorts } from "../../unit/agent/helpers.ts";
+import { loopback, type LoopbackCluster } from "../../kit/loopback.ts";
+import { sleep, until } from "../../kit/wait.ts";
+import { journalOf, replyOf } from "../../kit/agents.ts";
+import { freePort } from "../../../sandbox/demo/ports.ts";
 
 const SOURCE = fileURLToPath(new URL("./slow_sync.c", import.meta.url));
 /** The interval between two samples of where the group runs. */
@@ -35,7 +36,7 @@ export class SlowCluster {
   overlaps = 0;
 
   private constructor(
-    readonly kit: Cluster<Machine>,
+    readonly kit: LoopbackCluster,
     readonly servers: readonly string[],
     private readonly directory = kit.directory,
   ) {}
@@ -52,7 +53,10 @@ export class SlowCluster {
     try {
       await cluster.#compile();
       await cluster.#spawnAll(timing, tieBreaker, firstStateDir);
-      await cluster.#until("one carries", () => cluster.activeServers().length === 1, START_MS);
+      await until("one carries", () => cluster.activeServers().length === 1, {
+        withinMs: START_MS,
+        describeFailure: () => cluster.journals(),
+      });
     } catch (thrown) {
       await cluster.close();
       throw thrown;
@@ -76,7 +80,7 @@ export class SlowCluster {
   async stall(server: string, ms: number): Promise<void> {
     const pid = this.kit.host(server).pid!;
     Deno.kill(pid, "SIGSTOP");
-    await new Promise((resolve) => setTimeout(resolve, ms));
+    await sleep(ms);
     Deno.kill(pid, "SIGCONT");
   }
 
@@ -114,7 +118,7 @@ export class SlowCluster {
         seen.movedAfterMs ??= Math.round(performance.now() - startedMs);
       }
       lateness.look(pids);
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      await sleep(POLL_INTERVAL_MS);
     }
     return { ...seen, downShare: down / samples, lateMs: Math.round(lateness.totalMs - beforeMs) };
   }
@@ -124,19 +128,17 @@ export class SlowCluster {
    * histogram) since its start, and how often it was due.
    */
   async lateTurns(server: string, ms: number): Promise<{ late: number; all: number }> {
-    const text = await (await fetch(`${this.kit.host(server).statusUrl}/metrics`)).text();
+    const { text } = await replyOf(this.kit.host(server), "/metrics");
     const counted = (line: string) => Number(text.split("\n").find((each) => each.startsWith(line))!.split(" ").at(-1));
     const all = counted("baton_loop_lateness_seconds_count");
     return { late: all - counted(`baton_loop_lateness_seconds_bucket{le="${ms / 1_000}"}`), all };
   }
 
   /** Returns the journals, for a failure message. */
-  async journals(): Promise<string> {
-    const texts = await Promise.all(this.servers.map(async (server) => {
-      const text = await Deno.readTextFile(join(this.directory, server, "state", "journal.jsonl")).catch(() => "");
-      return text.trim().split("\n").slice(-40).map((line) => `${server} ${line}`);
-    }));
-    return texts.flat().join("\n");
+  journals(): string {
+    return this.kit.hosts.flatMap((host) =>
+      journalOf(host).slice(-40).map((line) => `${host.name} ${JSON.stringify(line)}`)
+    ).join("\n");
   }
 
   close(): Promise<void> {
@@ -151,7 +153,7 @@ export class SlowCluster {
   }
 
   async #spawnAll(timing: string, tieBreaker: number | undefined, firstStateDir = "state"): Promise<void> {
-    const ports = freePorts(this.servers.length);
+    const ports = this.servers.map(() => freePort());
     for (const server of this.servers) {
       const home = join(this.directory, server);
       const env = { LD_PRELOAD: join(this.directory, "slow_sync.so"), SLOW_SYNC: join(home, "sync-ms") };
@@ -192,15 +194,5 @@ monitors:
     retries: 0
     recovery: { target: failover1, reactivations: 0, failovers: 9, finalAction: none }
 `;
-  }
-
-  async #until(what: string, met: () => boolean, withinMs: number): Promise<void> {
-    const startedMs = performance.now();
-    while (!met()) {
-      if (performance.now() - startedMs > withinMs) {
-        assert.fail(`not within ${withinMs} ms: ${what}\n${await this.journals()}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-    }
   }
 }

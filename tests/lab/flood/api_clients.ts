@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { sleep } from "../../kit/wait.ts";
 
 /** Subscribers, connections that read the status, and the requests that these send in a second, all together. */
 const [SUBSCRIBERS, READERS, PER_SECOND] = [1_000, 20, 1_000];
@@ -30,7 +31,7 @@ export async function clientsOf(url: string, pid: number, seconds: number): Prom
   };
   const leave = async () => {
     for (const subscriber of subscribers.splice(0)) subscriber.close();
-    await new Promise((resolve) => setTimeout(resolve, FREE_MS));
+    await sleep(FREE_MS);
     return await memoryOf(pid);
   };
   try {
@@ -64,7 +65,7 @@ async function readStatus(port: number, untilMs: number): Promise<number[]> {
   const buffer = new Uint8Array(256 * 1024);
   for (let dueMs = performance.now(); dueMs < untilMs; dueMs += 1_000 * READERS / PER_SECOND) {
     const earlyMs = dueMs - performance.now();
-    if (earlyMs > 0) await new Promise((resolve) => setTimeout(resolve, earlyMs));
+    if (earlyMs > 0) await sleep(earlyMs);
     // A late reader skips requests, so that it measures the agent and not its own queue.
     else dueMs = performance.now();
     const startedMs = performance.now();

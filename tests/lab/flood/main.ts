@@ -1,22 +1,21 @@
 /**
- * `deno task suite tests/lab/flood [--seconds N] [--rate N] [--load N] [--only KIND]`: runs two real agents at `fast` on an overloaded
- * machine, and floods the active server's interconnect with one kind of packet at a time. A run without a flood comes
- * first; if that fails, the others prove nothing. During a flood no group may move, and the journal must grow by fewer
- * than 100 lines. Linux; needs a C compiler.
+ * Runs two real agents at `fast` on an overloaded machine, and floods the active server's interconnect with one kind of
+ * packet at a time. A run without a flood comes first; if that fails, the others prove nothing. During a flood no group
+ * may move, and the journal must grow by fewer than 100 lines. Linux; needs a C compiler.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { goAhead, startOrdinary } from "../../../sandbox/demo/priority.ts";
 import { succeeds } from "../../kit/needs.ts";
-import { allReady, ensureActiveOn } from "../../kit/waiting.ts";
-import { until } from "../../kit/wait.ts";
+import { allReady, ensureActiveOn } from "../../kit/agents.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { clientsOf } from "./api_clients.ts";
 import { connections, forged, garbage } from "./unauthenticated.ts";
 import { Tap } from "./tap.ts";
 import { droppedAt, Watch } from "./watch.ts";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
+import { demoCluster } from "../../kit/loopback.ts";
 
 const MAX_LINES = 100;
 /** The timeout for a packet generator that hangs. Normally it exits by itself. */
@@ -100,15 +99,17 @@ async function compile(directory: string): Promise<void> {
 }
 
 /** Runs all floods, and returns whether all passed. */
-async function run(directory: string, cluster: DemoCluster, taps: Tap[]): Promise<boolean> {
+async function run(): Promise<boolean> {
+  using taps = new DisposableStack();
+  await using cluster = await demoCluster("vip");
+  const { directory } = cluster;
   await compile(directory);
   const [one, two] = cluster.machines as [Machine, Machine];
   const own = (await portsIn(join(one.directory, "cluster.yaml"))).get("server1")!;
   // Route the traffic from server2 to server1 through a tap, which records it.
   const file = join(two.directory, "cluster.yaml");
   const wire = (await portsIn(file)).get("server1")!;
-  const tap = Tap.open(own);
-  taps.push(tap);
+  const tap = taps.adopt(Tap.open(own), (tap) => tap.close());
   await Deno.writeTextFile(file, (await Deno.readTextFile(file)).replace(`127.0.0.1:${wire}`, `127.0.0.1:${tap.port}`));
   // Start them one after the other, so that the first one runs the group.
   one.start();
@@ -137,7 +138,7 @@ async function run(directory: string, cluster: DemoCluster, taps: Tap[]): Promis
     );
     if (
       !await trial("control: no flood", [one, two], async () => {
-        await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
+        await sleep(seconds * 1_000);
         return "";
       })
     ) {
@@ -182,15 +183,4 @@ async function trial(kind: string, machines: readonly Machine[], work: () => Pro
 
 // The relays between the servers run in this process. They are not under test, so they get a higher priority.
 goAhead();
-const directory = await Deno.makeTempDir({ prefix: "baton-flood-" });
-const cluster = await DemoCluster.make("vip", directory);
-const taps: Tap[] = [];
-let held = false;
-try {
-  held = await run(directory, cluster, taps);
-} finally {
-  await cluster.close();
-  for (const tap of taps) tap.close();
-  await Deno.remove(directory, { recursive: true });
-}
-Deno.exit(held ? 0 : 1);
+Deno.exit(await run() ? 0 : 1);

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { join } from "node:path";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
+import { journalOf } from "../../kit/agents.ts";
 
 /** Journal codes that never appear while all servers are healthy. */
 const BAD = [
@@ -32,7 +32,7 @@ export class Watch {
   static async begin(machines: readonly Machine[]): Promise<Watch> {
     const group = (await machines[0]!.status())?.view.groups[0];
     if (!group?.carrier) throw new Error("nobody carries");
-    const lines = await Promise.all(machines.map(async (machine) => (await journalOf(machine)).length));
+    const lines = machines.map((machine) => journalOf(machine).length);
     return new Watch(machines, lines, group.carrier, group.epoch);
   }
 
@@ -41,7 +41,7 @@ export class Watch {
     const wrong: string[] = [];
     let lines = 0;
     for (const [at, machine] of this.machines.entries()) {
-      const journal = (await journalOf(machine)).slice(this.lines[at]);
+      const journal = journalOf(machine).slice(this.lines[at]);
       lines = Math.max(lines, journal.length);
       for (const { code, text } of journal) {
         if (BAD.includes(code)) wrong.push(`${machine.name}: ${code}: ${text}`);
@@ -55,11 +55,6 @@ export class Watch {
     }
     return { wrong, lines };
   }
-}
-
-async function journalOf(machine: Machine): Promise<{ code: string; text: string }[]> {
-  const text = await Deno.readTextFile(join(machine.directory, "state", "journal.jsonl")).catch(() => "");
-  return text.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
 }
 
 /** Returns how many packets the kernel has dropped at a UDP port because the socket's buffer was full. */

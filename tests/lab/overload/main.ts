@@ -1,17 +1,22 @@
 /**
  * Many groups with a short timing on an overloaded machine: do the servers shut each other down?
  *
- *     deno run -A tests/lab/overload/main.ts [--groups 20] [--load 25] [--seconds 60] [--timing fast]
+ *     deno task suite tests/lab/overload [--groups 20] [--load 25] [--seconds 60] [--timing fast]
  *
  * Two servers and a tie-breaker, real agents on the sandbox, beside as many busy loops as `--load` says. Samples ten
  * times a second which groups really run where. A machine that is turned off stays off; one that is rebooted is back
  * after 5 s. Exit status 1 when a group was up on both, or when in the end no server runs.
  */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Machine } from "../../../sandbox/demo/machine.ts";
+import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
+import { sleep } from "../../kit/wait.ts";
+import { Cluster } from "../../kit/cluster.ts";
+import { loopback } from "../../kit/loopback.ts";
+import { journalOf } from "../../kit/agents.ts";
 
 const TIE_BREAKER = "10.0.10.100";
 const POLL_INTERVAL_MS = 100;
@@ -19,8 +24,8 @@ const REBOOT_MS = 5_000;
 /** The groups get this time to come up before the load begins. In milliseconds. */
 const QUIET_MS = 15_000;
 
-const USAGE = `deno run -A tests/lab/overload/main.ts [--groups N] [--load N] [--seconds N]
-                                  [--timing TIMING]
+const USAGE = `deno task suite tests/lab/overload [--groups N] [--load N] [--seconds N]
+                                   [--timing TIMING]
 
 Runs many groups with a short timing on a machine that has too much to do. Shows
 which groups are up where, and whether servers shut each other down.
@@ -44,23 +49,16 @@ const load = Number(args.load ?? 25);
 const seconds = Number(args.seconds ?? 60);
 const names = Array.from({ length: groups }, (_, index) => `g${index + 1}`);
 
-const directory = await Deno.makeTempDir({ prefix: "baton-overload-" });
+await using cluster = await Cluster.on(loopback);
 const topology = vipTopology({ servers: ["server1", "server2"] });
 const sandbox = await startSandbox(topology);
-const key = crypto.getRandomValues(new Uint8Array(32)).toHex();
+cluster.cleanup.defer(() => sandbox.close());
 const ports = topology.servers.map(() => freePort());
 const busy: Deno.ChildProcess[] = [];
 
 /** The file that is there while a group is up on a server. */
-const flag = (server: string, group: string) => join(directory, server, "up", group);
-const isUp = (server: string, group: string) => {
-  try {
-    Deno.statSync(flag(server, group));
-    return true;
-  } catch {
-    return false;
-  }
-};
+const flag = (server: string, group: string) => join(cluster.directory, server, "up", group);
+const isUp = (server: string, group: string) => existsSync(flag(server, group));
 
 function fileOf(server: string): string {
   const script = (name: string, verb: string) => `["sh", "-c", "${verb} $0", "${flag(server, name)}"]`;
@@ -82,22 +80,11 @@ ${
 `;
 }
 
-const machines = await Promise.all(topology.servers.map(async ({ name, mac }) => {
-  const statusPort = freePort();
-  const machine = await Machine.make({
-    name,
-    directory: join(directory, name),
-    mac,
-    reachable: [TIE_BREAKER],
-    statusPort,
-    env: sandbox.env(name),
-    runOptions: ["--status", `127.0.0.1:${statusPort}`],
-  });
+for (const { name, mac } of topology.servers) {
+  const machine = await cluster.add(name, fileOf(name), { mac, reachable: [TIE_BREAKER], env: sandbox.env(name) });
   await Deno.mkdir(join(machine.directory, "up"));
-  await Deno.writeTextFile(join(machine.directory, "baton.key"), key, { mode: 0o600 });
-  await Deno.writeTextFile(join(machine.directory, "cluster.yaml"), fileOf(name));
-  return machine;
-}));
+}
+const machines = cluster.hosts;
 
 const seen = { looks: 0, carried: 0, overlaps: 0, nowhere: 0, longestNowhereMs: 0 };
 const powered: { server: string; action: string; atS: number }[] = [];
@@ -150,11 +137,9 @@ function sample(counts: boolean): void {
   }
 }
 
-async function journal(machine: Machine): Promise<Record<string, number>> {
-  const text = await Deno.readTextFile(join(machine.directory, "state", "journal.jsonl")).catch(() => "");
+function journal(machine: Machine): Record<string, number> {
   const counts: Record<string, number> = {};
-  for (const line of text.split("\n").filter((each) => each !== "")) {
-    const { code } = JSON.parse(line);
+  for (const { code } of journalOf(machine)) {
     if (["lease-lost", "emergency-stop-failed", "final-action", "won", "dual-active"].includes(code)) {
       counts[code] = (counts[code] ?? 0) + 1;
     }
@@ -166,7 +151,7 @@ try {
   for (const machine of machines) machine.start();
   while (performance.now() - startedMs < QUIET_MS) {
     sample(false);
-    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    await sleep(POLL_INTERVAL_MS);
   }
   for (let index = 0; index < load; index++) {
     busy.push(new Deno.Command("sh", { args: ["-c", "while :; do :; done"] }).spawn());
@@ -174,7 +159,7 @@ try {
   const untilMs = performance.now() + seconds * 1_000;
   while (performance.now() < untilMs) {
     sample(true);
-    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    await sleep(POLL_INTERVAL_MS);
   }
   const report = {
     groups,
@@ -189,7 +174,7 @@ try {
     powered,
     offInTheEnd: [...off],
     journals: Object.fromEntries(
-      await Promise.all(machines.map(async (machine) => [machine.name, await journal(machine)])),
+      machines.map((machine) => [machine.name, journal(machine)]),
     ),
   };
   console.log(JSON.stringify(report, null, 2));
@@ -198,6 +183,4 @@ try {
   for (const child of busy) child.kill("SIGKILL");
   await Promise.all(busy.map((child) => child.status));
   await Promise.all(machines.map((machine) => off.has(machine.name) ? machine.kill() : machine.stop()));
-  await sandbox.close();
-  await Deno.remove(directory, { recursive: true });
 }

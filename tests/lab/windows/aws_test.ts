@@ -24,8 +24,7 @@ for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: clients follow to Windows and back, by moves and after a kill`, async () => {
     const cluster = await DemoCluster.make(kind, `${WORK}/${kind}`, built("baton-linux-x64"), STANDARD);
     const [linux, windows] = [cluster.machine("server1"), cluster.machine("server2")];
-    const log = () =>
-      cluster.machines.map(({ directory }) => Deno.readTextFileSync(`${directory}/agent.log`)).join("\n");
+    const log = () => cluster.machines.map((machine) => machine.log()).join("\n");
     const answers = async (name: string) =>
       assert.ok(await happensWithin(SLOW_MS, () => cluster.observer.answering() === name), log());
     try {

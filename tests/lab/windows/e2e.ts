@@ -8,7 +8,7 @@ const STUBS = { true: "exit /b 0", false: "exit /b 1", touch: "echo. >%1", rm: "
 for (const [name, line] of Object.entries(STUBS)) {
   await Deno.writeTextFile(`${DRIVE}/windows/system32/${name}.cmd`, `@${line}\r\n`);
 }
-const LIBRARIES = "--preload=./tests/windows/lab/libraries.ts";
+const LIBRARIES = "--preload=./tests/lab/windows/lab/libraries.ts";
 /** Longer than any of the files takes, in milliseconds. */
 const FILE_MS = 15 * 60_000;
 const { ended, output } = launchDeno("test", "-A", "--no-check", LIBRARIES, Deno.args[0]!);

@@ -1,4 +1,4 @@
-/** `deno task suite tests/lab/windows`: builds `baton.exe`, and runs each test file beside a Windows of its own. */
+/** Builds `baton.exe`, and runs each test file beside a Windows of its own. */
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cached, type PinnedFile } from "../../../packaging/registries.ts";
@@ -9,6 +9,7 @@ import { runTestFiles } from "../../kit/test_counts.ts";
 import { ensureTools, whyUnsupported } from "../../kit/tools.ts";
 import { e2eFiles } from "./e2e_files.ts";
 import { inRoot, WINE_CRASHED, wineRoot } from "./lab/root.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 const REPOSITORY = join(HERE, "../../..");
@@ -26,14 +27,14 @@ const DENO_EXE: PinnedFile = {
 };
 
 const USAGE = `deno task suite tests/lab/windows [--all] [--only TEXT] [--kills N] [--jobs N]
-                       [--programs FOLDER]
+                                  [--programs FOLDER]
 deno task suite tests/lab/windows --endure MINUTES
 
 Runs baton.exe under Wine, alone and in clusters with Linux. Needs Linux x64 and
 root; builds a Debian with Wine once for each recipe (~/.cache/baton-lab).
 
-  --all              with the whole demo, and all files of tests/e2e/agents that need
-                     nothing of Linux; takes half an hour
+  --all              with the whole demo, and all files of tests/e2e/agents
+                     that need nothing of Linux; takes half an hour
   --only TEXT        only test files with this text in their name
   --kills N          how often the agent is killed at a drawn moment; default 8
   --jobs N           how many test files run at once; default 2
@@ -106,14 +107,11 @@ async function main(): Promise<number> {
   }
   await ensureTools({ mmdebstrap: "mmdebstrap" });
   if (options.programs !== undefined) return await runFiles(files, await Deno.realPath(options.programs));
-  const programs = await Deno.makeTempDir({ prefix: "baton-windows-" });
-  try {
+  return await inDirectory(async (programs) => {
     const wanted = ["--runtime=registry", "--target=windows-x64", "--target=linux-x64", `--out=${programs}`];
     await run([Deno.execPath(), "run", "-A", join(REPOSITORY, "packaging/build.ts"), ...wanted], undefined, BUILD_MS);
     return await runFiles(files, programs);
-  } finally {
-    await Deno.remove(programs, { recursive: true });
-  }
+  });
 }
 
 Deno.exit(await main());

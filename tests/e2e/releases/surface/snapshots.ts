@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { RELEASES, unpack } from "../releases.ts";
 import { Surface } from "./lines.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 const READER = fileURLToPath(new URL("read.ts", import.meta.url));
@@ -42,11 +43,8 @@ if (import.meta.main) {
     Deno.exit(2);
   }
   const release = RELEASES.find((release) => release.name === name);
-  const directory = await Deno.makeTempDir();
-  try {
+  await inDirectory(async (directory) => {
     if (release) await unpack(release, directory);
     await Deno.writeTextFile(fileOf(name), String(await surfaceOf(release && directory)));
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }

@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadPlugin } from "../../../../core/plugin/registry.ts";
 import { DEFAULT_SETTINGS } from "../../../../core/plugin/settings.ts";
-import { DropInAgent, eventually, latenessDuring } from "../../../e2e/agents/drop_in_agent.ts";
+import { DropInAgent, latenessDuring } from "../../../e2e/agents/drop_in_agent.ts";
 import { wordingOf } from "../../../kit/wording.ts";
+import { until } from "../../../kit/wait.ts";
 
 const wording = wordingOf(import.meta);
 
@@ -155,7 +156,7 @@ Deno.test("drop-ins that are only inspected leave no process, and have the same 
     }
     const describing = agent.dropIns.describe("bomb", join(agent.directory, "plugins", "bomb.js"));
     await assert.rejects(describing, /\d+ MiB .* 256 MiB/);
-    await eventually("its process is gone", async () => (await hosts()).length === 0);
+    await until("its process is gone", async () => (await hosts()).length === 0, { withinMs: 60_000 });
   });
 });
 

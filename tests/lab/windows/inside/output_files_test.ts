@@ -3,6 +3,7 @@ import { isTrusted, rightsOf } from "../../../../core/win32/security.ts";
 import { activatingFor } from "../../../../core/os/programs.ts";
 import { keepOutputFiles, MAX_FILE_BYTES } from "../../../../core/os/windows/output_files.ts";
 import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
+import { sleep } from "../../../kit/wait.ts";
 
 /** Keeps output files as an agent does, and runs start programs. */
 function agentIn(directory: string, mark = `:${crypto.randomUUID()}:`) {
@@ -63,7 +64,7 @@ test("a daemon writes on after its agent has exited, and a later agent bounds it
   await Deno.writeTextFile(`${directory}\\again`, "");
   await eventually(() => Deno.statSync(file).size > 0);
   assert.equal(Deno.readTextFileSync(file).replaceAll("\0", ""), "again\n");
-  await new Promise((resolve) => setTimeout(resolve, 3_000));
+  await sleep(3_000);
   assert.ok(Deno.statSync(file).size > 0, "it is emptied again only when it has grown");
   // Wine does not report the attribute.
   if (!IS_WINE) assert.match((await os.exec(["fsutil", "sparse", "queryflag", file], { signal })).stdout, /is set as/);

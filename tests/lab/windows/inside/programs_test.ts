@@ -13,6 +13,7 @@ import { planned, stops } from "../../../integration/os/plan.ts";
 import { checkTemplate } from "../../../integration/plugins/drop_in_script.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 import { assertNoticesStall } from "../../../integration/conformance/overdue_abort.ts";
+import { sleep } from "../../../kit/wait.ts";
 
 const stdoutOf = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
 
@@ -158,7 +159,7 @@ test("a dead man's switch takes the last resort at its deadline, unless that has
   };
   const go = `${directory}\\go`;
   const moved = await fire(["cmd", "/c", "if", "not", "exist", go, "exit", "1"], true);
-  await new Promise((resolve) => setTimeout(resolve, 4_000));
+  await sleep(4_000);
   await Deno.writeTextFile(go, "");
   await moved.ended;
   assert.deepEqual([await Deno.readTextFile(pidFile), existsSync(power)], ["down", false]);

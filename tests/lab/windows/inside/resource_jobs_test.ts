@@ -8,6 +8,7 @@ import { spawn } from "../../../../core/os/windows/spawn.ts";
 import script from "../../../../plugins/script/resource.ts";
 import { planned, stops } from "../../../integration/os/plan.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
+import { sleep } from "../../../kit/wait.ts";
 
 /** Returns a group of scripts. The one named `kept` keeps its leftovers. */
 function groupOf(directory: string, ...names: string[]) {
@@ -96,7 +97,7 @@ test("with a stop time, a dead man's switch waits for the daemon of each resourc
   const armed = await os.deadMansSwitch(stops([], 60_000, { mark, resources, poolMs: 60_000, stopTimeMs: 60_000 }));
   armed.alive(1);
   await eventually(() => stopped().length > 0);
-  await new Promise((resolve) => setTimeout(resolve, 2_000));
+  await sleep(2_000);
   assert.deepEqual([stopped(), (await left("app")).length], [["app"], 1]);
   await os.killMarked(resourceMark(mark, "app"), signal);
   await armed.ended;

@@ -9,10 +9,10 @@ import { readUnexpanded } from "../../../../core/win32/registry.ts";
 import { ENVIRONMENT_KEY } from "../../../../core/os/windows/search_path.ts";
 import { serviceProcesses } from "../../../../core/os/windows/service_processes.ts";
 import { killProcess } from "../../../../core/os/windows/processes.ts";
-import { Machine } from "../../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../../sandbox/demo/ports.ts";
 import { eventually, IS_WINE, os, signal, test, wineLacks } from "../inside/on_windows.ts";
 import { asOrdinaryUser, firewallRules, powerShell, withClockShifted } from "./administrator.ts";
+import { loopback } from "../../../kit/loopback.ts";
 
 const BUILT = Deno.env.get("BATON_EXECUTABLE")!;
 const HOME = `${Deno.env.get("ProgramFiles")}\\Baton`;
@@ -35,11 +35,7 @@ test("the executable is installed, adopts a service, fails over, comes back, and
   // The network of a hosted runner answers ARP for every address.
   const own = `{ real: { nic: "${nic}" } }`;
   const vip = `vip: { type: floating-ip, ip: ${ADDRESS}, force: true, nic: eth0, individually: ${own} }`;
-  const statusPort = freePort();
-  const other = await Machine.make({
-    ...{ name: "other", directory: `${directory}\\other`, mac: "", reachable: [], statusPort, env: {} },
-    runOptions: ["--status", `127.0.0.1:${statusPort}`],
-  });
+  const other = await loopback("other", `${directory}\\other`, { mac: "" });
   const file = `cluster: trial
 status: 127.0.0.1:${freePort()}
 servers: { other: "127.0.0.1:${freePort()}", real: "127.0.0.1:${freePort()}" }

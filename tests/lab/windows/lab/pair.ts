@@ -6,13 +6,14 @@
  */
 import assert from "node:assert/strict";
 import { askDirectly } from "../../../../sandbox/demo/ask_directly.ts";
-import { Machine, type SeenStatus } from "../../../../sandbox/demo/machine.ts";
+import type { Machine, SeenStatus } from "../../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../../sandbox/demo/ports.ts";
 import { signalTo } from "../../../kit/commands.ts";
-import { happensWithin, sleep } from "../../../kit/wait.ts";
+import { happensWithin, until } from "../../../kit/wait.ts";
 import { type Gateway, tcpGateway } from "./gateway.ts";
 import { WORK } from "./root.ts";
 import { built, DRIVE, launch, processes, reboot, SLOW_MS, succeed } from "./windows.ts";
+import { loopback } from "../../../kit/loopback.ts";
 
 /** The directory of Baton on Windows, and the same as Linux sees it. */
 export const [HOME, HOME_HERE] = ["C:\\Program Files\\Baton", `${DRIVE}/Program Files/Baton`];
@@ -65,12 +66,8 @@ export class Pair implements AsyncDisposable {
     gateway: Gateway = tcpGateway(),
   ): Promise<Pair> {
     const [directory, statusPort] = [`${WORK}/linux`, freePort()];
-    const parts = { name: "linux", directory, mac: "", reachable: ["127.0.0.1"], statusPort: freePort(), env: {} };
-    const linux = await Machine.make({
-      ...parts,
-      executable: built("baton-linux-x64"),
-      runOptions: ["--status", `127.0.0.1:${parts.statusPort}`],
-    });
+    const options = { mac: "", reachable: ["127.0.0.1"], executable: built("baton-linux-x64") };
+    const linux = await loopback("linux", directory, options);
     const port = freePort();
     const yaml = `cluster: pair
 key: baton.key
@@ -139,7 +136,7 @@ ${more}`.replaceAll("\n", "\r\n");
 
   /** Runs a command on Linux. */
   onLinux(...args: string[]): ReturnType<Machine["baton"]> {
-    return this.linux.baton(...args, "--url", this.linux.statusUrl);
+    return this.linux.ask(...args);
   }
 
   /** Waits until one server has the group online, and both agents report that both servers are eligible. */
@@ -199,10 +196,7 @@ ${more}`.replaceAll("\n", "\r\n");
 
   /** Waits until something is true. Throws with the journal of Windows if that takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    for (const endMs = performance.now() + SLOW_MS; !await isTrue(); await sleep(100)) {
-      if (performance.now() < endMs) continue;
-      assert.fail(`not in time: ${what}${await this.#description()}`);
-    }
+    await until(what, isTrue, { withinMs: SLOW_MS, everyMs: 100, describeFailure: () => this.#description() });
   }
 
   /** Returns details for a failure, the most useful first. */
