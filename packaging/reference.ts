@@ -5,7 +5,7 @@
  */
 import { TASKS } from "../core/app/commands.ts";
 import { CLUSTER_SHAPE } from "../core/config/cluster.ts";
-import { isValueShape, type Shape } from "../core/config/shape/shape.ts";
+import { isValueShape, type Shape, type ShapeKeys } from "../core/config/shape/shape.ts";
 import { CODES } from "../core/explain/codes.ts";
 
 const NOTE = "<!-- Made by deno task generate. -->";
@@ -30,12 +30,17 @@ export async function referencePages(api: Api): Promise<Record<string, string>> 
     )
   );
   const codes = CODES.map(({ code, title, meaning }) => `- **${code}**: ${title}. ${meaning}`);
+  const recovery = keysOf(CLUSTER_SHAPE.keys.monitors)!.recovery!;
+  const listed = new Map<ShapeKeys, string>([[keysOf(recovery)!, "[Recovery](#recovery)"]]);
   return {
     "file.md": page(
       "The keys of cluster.yaml",
       "This page lists every key; [Configuration](../configuration.md) explains how to use them. The options of a " +
         "[type](../types.md) go at the same level as the `type` key.",
-      keyLines(CLUSTER_SHAPE, "").join("\n"),
+      keyLines(CLUSTER_SHAPE, "", listed).join("\n"),
+      "## Recovery",
+      "These keys go under `recovery`, in an entry of `monitors` and in a resource's `monitor` or `check`.",
+      keyLines(recovery, "", listed).join("\n"),
     ),
     "commands.md": page("Commands", ...commands.flat()),
     "api.md": page(
@@ -51,19 +56,26 @@ export async function referencePages(api: Api): Promise<Record<string, string>> 
   };
 }
 
-function keyLines(shape: Shape, indent: string): string[] {
-  if (isValueShape(shape) || shape.form === "individually") return [];
-  const { keys } = shape.form === "section" ? shape : shape.form === "table" ? shape.of : shape.section;
-  return Object.entries(keys).flatMap(([key, child]) => {
+/** Returns the keys below a shape, or undefined if it has no fixed ones. */
+function keysOf(shape: Shape): ShapeKeys | undefined {
+  if (isValueShape(shape) || shape.form === "individually") return undefined;
+  return (shape.form === "section" ? shape : shape.form === "table" ? shape.of : shape.section).keys;
+}
+
+/** Returns a nested list of the keys. `listed` has the place of each section's keys, so that they appear only once. */
+function keyLines(shape: Shape, indent: string, listed: Map<ShapeKeys, string>): string[] {
+  return Object.entries(keysOf(shape) ?? {}).flatMap(([key, child]) => {
     const value = isValueShape(child) ? child : "word" in child ? child.word : undefined;
     const facts = [
       child.required && "required",
       value?.oneOf && `one of ${value.oneOf.map((one) => `\`${one}\``).join(", ")}`,
       value?.default !== undefined && `default \`${value.default}\``,
     ].filter(Boolean).join("; ");
-    return [
-      `${indent}- **\`${key}\`**${facts && ` (${facts})`}: ${child.description}`,
-      ...keyLines(child, `${indent}  `),
-    ];
+    const line = `${indent}- **\`${key}\`**${facts && ` (${facts})`}: ${child.description}`;
+    const keys = keysOf(child);
+    if (keys === undefined) return [line];
+    if (listed.has(keys)) return [`${line}. For its keys, see ${listed.get(keys)}`];
+    listed.set(keys, `\`${key}\``);
+    return [line, ...keyLines(child, `${indent}  `, listed)];
   });
 }

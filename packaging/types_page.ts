@@ -8,7 +8,6 @@ import { CODES } from "../core/explain/codes.ts";
 import type { Plugin, PluginKind } from "../core/plugin/contract.ts";
 import type { OptionSpec } from "../core/plugin/options.ts";
 import { builtIns } from "../plugins/mod.ts";
-import { markdownTable } from "./markdown_table.ts";
 
 const INTRODUCTION = `# Types
 
@@ -126,6 +125,13 @@ export async function typesPage(): Promise<string> {
     .filter((anchor) => !earlier.some((entry) => anchorOf(entry) === anchor));
   if (unknown.length > 0) throw new Error(`the page has text for types that do not exist: ${unknown.join(", ")}`);
   return `${[...parts, ...symptomSection()].join("\n\n")}\n`;
+}
+
+/** Returns a table whose first row is the header. Markdown can't continue a row, so each is one line of any length. */
+function markdownTable(rows: readonly (readonly string[])[]): string {
+  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
+  return rows.toSpliced(1, 0, widths.map((width) => "-".repeat(width)))
+    .map((row) => `| ${row.map((cell, column) => cell.padEnd(widths[column]!)).join(" | ")} |`).join("\n");
 }
 
 /** Returns the table of the types' defaults for the general keys. */

@@ -90,7 +90,8 @@ export const RECOVERY_KEYS = {
   onTimeout: {
     type: "string",
     oneOf: ["ignore", "warn", "recover"],
-    description: "what to do if a check times out; default: the same as onUnknown",
+    description: "what to do if a check times out; default: `recover` in a resource's `check`, and otherwise " +
+      "the same as onUnknown",
   },
 } as const;
 

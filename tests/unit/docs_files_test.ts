@@ -18,3 +18,17 @@ for (const page of await pages(ROOT)) {
 Deno.test("docs: README shows a whole cluster.yaml", async () => {
   assert.match(await Deno.readTextFile(`${ROOT}/README.md`), /^```yaml\ncluster:/m);
 });
+
+Deno.test("docs: the requirements have the default ports", async () => {
+  const page = await Deno.readTextFile(`${ROOT}/docs/requirements.md`);
+  const [, text = ""] = /^```yaml\n([^]*?)^```/m.exec(await Deno.readTextFile(`${ROOT}/docs/overview.md`))!;
+  const { servers: [server], status, groups } = await fromText(text, exampleLoader);
+  const mirror = groups[0].resources.find(({ type }) => type === "mirror-disk").options.get(server.name);
+  const { port } = server.interconnect[0];
+  assert.deepEqual(page.match(/(?<=^\| )(?:UDP|TCP) \d+(?= +\|)/gm), [
+    `UDP ${port}`,
+    `TCP ${port}`,
+    `TCP ${status.port}`,
+    `TCP ${mirror.port}`,
+  ]);
+});

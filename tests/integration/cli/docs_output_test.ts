@@ -33,16 +33,16 @@ interface Check {
 
 /** By page and heading. */
 const CHECKS: Readonly<Record<string, Check>> = {
-  "README.md: Protect a service": {
+  "README.md: Read the status": {
     print: ([move, curl]) =>
       withSimulated(read("examples/recipes/nginx.yaml"), "b", async (b) => [await b.type(move!), await b.type(curl!)]),
   },
-  "README.md: The configuration": {
+  "docs/overview.md: An example": {
     // These durations are promises.
     masks: ["directory"],
     print: async ([check]) => [
       await inDirectory(async (path) => {
-        await Deno.writeTextFile(path, /^```yaml\n([^]*?)^```/m.exec(read("README.md"))![1]!);
+        await Deno.writeTextFile(path, /^```yaml\n([^]*?)^```/m.exec(read("docs/overview.md"))![1]!);
         return [...argumentsOf(check!), "-c", path];
       }),
     ],
@@ -93,7 +93,7 @@ const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])
   ["docs/quick-start.md", "curl -sI http://10.1.0.20/", "output of nginx"],
   ["docs/quick-start.md", "while sleep 1; do curl", "output of curl"],
   ["README.md", "port443 ", "tests/lab/systemd/reload_test.ts runs it"],
-  ["README.md", "clients\n", "a diagram"],
+  ["docs/overview.md", "clients\n", "a diagram"],
   ["docs/architecture.md", "app ", "a diagram"],
   ["docs/safety.md", "(lease + pause + stop)", "a formula"],
   ["docs/checks.md", "check: {", "configuration"],

@@ -111,23 +111,24 @@ function loadOf({ results }: Recorded): string {
 /** Returns the generated text for a table in the manual. Throws if the results are incomplete. */
 export function sectionOf(name: TableName, recorded: Recorded): string {
   const table = withRounds(name, recorded.rounds);
+  const tries = table.rounds.reduce((sum, count) => sum + count);
   return [
     tableOf(table, recorded, "Seconds without service", outage),
     tableOf(table, recorded, "Failed requests", failures),
-    `${recorded.setup}\n\nRounds: ${table.rounds.length}. ${loadOf(recorded)}`,
+    `${recorded.setup}\n\nRounds: ${table.rounds.length}. Tries of a repeated event: ${tries}. ${loadOf(recorded)}`,
   ].join("\n\n");
 }
 
-/** Returns the text of a generated part: a table by its name, or the medians of its repeated events or of the hangs. */
-function partOf(part: TableName | "headline" | "hangs"): string {
-  const name = part === "headline" ? "services" : part === "hangs" ? "conditions" : part;
+/** Returns the text of a generated part: a table by its name, or the medians of the repeated events. */
+function partOf(part: TableName | "headline"): string {
+  const name = part === "headline" ? "services" : part;
   if (!existsSync(recordOf(name))) {
     return `No run is recorded: \`deno task suite tests/lab/scorecard --table ${name}\`.`;
   }
   const recorded: Recorded = JSON.parse(Deno.readTextFileSync(recordOf(name)));
   if (part === name) return sectionOf(name, recorded);
   const median = (tries: Tries): string => spread(tries, ({ downMs }) => downMs, seconds, false);
-  const table = { ...withRounds(name, recorded.rounds), once: [], ...part === "hangs" && { repeated: ["hang"] } };
+  const table = { ...withRounds(name, recorded.rounds), once: [] };
   return tableOf(table, recorded, "Seconds without service", median);
 }
 

@@ -10,14 +10,9 @@ import { sourcesBelow } from "./scan_codes.ts";
 
 const text = await Deno.readTextFile(new URL("../../../docs/guide.md", import.meta.url));
 
-/** Returns the rows of a table, with the header first. A row without a first cell continues the one above. */
+/** Returns the rows of a table, with the header first. */
 function rowsOf(table: string): string[][] {
-  const rows: string[][] = [];
-  for (const line of table.split("\n").toSpliced(1, 1)) {
-    const cells = line.split("|").slice(1, -1).map((cell) => cell.trim());
-    rows.push(cells[0] === "" ? rows.pop()!.map((cell, column) => `${cell} ${cells[column]}`.trim()) : cells);
-  }
-  return rows;
+  return table.split("\n").toSpliced(1, 1).map((line) => line.split("|").slice(1, -1).map((cell) => cell.trim()));
 }
 
 /** Returns the numbers that a cell such as "1, 2, 6. VPC" or "1–3. Name" starts with. */
