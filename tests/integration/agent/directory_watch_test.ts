@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { DirectoryWatch } from "../../../core/agent/state/directory_watch.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { until } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 /** Watches a directory that contains a lock file while `work` runs. */
 function watching(
@@ -31,7 +31,7 @@ function watching(
 
 Deno.test("directory watch: a deleted directory is reported once, and so is its return", () =>
   watching(async (dir, watch, noted) => {
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     assert.deepEqual([watch.problem, noted], [null, []]);
     await Deno.rename(dir, `${dir}.away`);
     await until("it is noticed", () => watch.problem !== null);
@@ -47,7 +47,7 @@ Deno.test("directory watch: a deleted directory is reported once, and so is its 
 Deno.test("directory watch: a replaced directory is detected", () =>
   watching(async (dir, watch) => {
     // The first directory still exists, so the new one can't reuse its inode number.
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     await Deno.rename(dir, `${dir}.away`);
     await Deno.mkdir(dir);
     await Deno.writeTextFile(join(dir, "lock"), "");
@@ -78,7 +78,7 @@ Deno.test("directory watch: a probe file left by a killed agent is harmless", ()
     const noted: Reason[] = [];
     const ended = new DirectoryWatch(dir, 5).watch((reasons) => noted.push(...reasons), stop.signal);
     await until("it is removed", () => [...Deno.readDirSync(dir)].length === 1);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     stop.abort();
     await ended;
     assert.deepEqual(noted, []);

@@ -5,6 +5,7 @@ import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions
 import { changeOf } from "../../../core/config/change.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { fromText } from "../../unit/config/from_text.ts";
 
 const builtIn = pluginLoader({ builtIns, dropInDirs: [] });
@@ -41,11 +42,10 @@ function later(options) {
   return Object.fromEntries(turned);
 }
 
-async function inDirectory(work) {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const notes = new FrozenDefinitions(dir, "server1");
-  const starts = (config) => notes.check(config, () => true);
-  try {
+function withNotes(work) {
+  return inDirectory(async (dir) => {
+    const notes = new FrozenDefinitions(dir, "server1");
+    const starts = (config) => notes.check(config, () => true);
     await work({
       dir,
       notes,
@@ -58,13 +58,11 @@ async function inDirectory(work) {
           /^StateError: .*\bweb\b.*baton freeze.*cluster\.yaml/,
         ),
     });
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
+  });
 }
 
 Deno.test("frozen: an agent does not start with a configuration that defines the group differently", () =>
-  inDirectory(async ({ notes, freeze, starts, refuses }) => {
+  withNotes(async ({ notes, freeze, starts, refuses }) => {
     const frozen = ["type: mine, port: 1", "type: service, service: web"];
     await starts(await read(frozen));
     await freeze(await read(frozen));
@@ -79,7 +77,7 @@ Deno.test("frozen: an agent does not start with a configuration that defines the
   }));
 
 Deno.test("frozen: a default may be added, changed or removed, unless the configuration sets the option", () =>
-  inDirectory(async ({ freeze, starts, refuses }) => {
+  withNotes(async ({ freeze, starts, refuses }) => {
     await freeze(await read(["type: mine, port: 1"]));
     await starts(await read(["type: mine, port: 1"], nice(0)));
     await refuses(await read(["type: mine, port: 2"], nice(0)));
@@ -97,7 +95,7 @@ Deno.test("frozen: a default may be added, changed or removed, unless the config
   }));
 
 Deno.test("frozen: a default that is written out is no change, for apply and for the next version", () =>
-  inDirectory(async ({ freeze, starts }) => {
+  withNotes(async ({ freeze, starts }) => {
     const [short, long] = ["type: service, service: web", "type: service, service: web, nice: 0"];
     const running = await read([short], nice(0));
     assert.equal(changeOf(running, await read([long], nice(0))).reach, "nothing");
@@ -154,7 +152,7 @@ const STORED = [
 
 Deno.test("frozen: a later version accepts the digests of 0.1.0, and stores the same ones for a downgrade", async () => {
   for (const [resource, digest] of STORED) {
-    await inDirectory(async ({ digestPath, freeze, starts, refuses }) => {
+    await withNotes(async ({ digestPath, freeze, starts, refuses }) => {
       const declare = resource.includes("ocf:") ? nice(0) : later;
       await Deno.writeTextFile(digestPath, digest);
       await starts(await read([resource], declare));
@@ -167,7 +165,7 @@ Deno.test("frozen: a later version accepts the digests of 0.1.0, and stores the 
 });
 
 Deno.test("frozen: a definition file that 0.1.0 left from an earlier freeze is ignored, and so is a torn one", () =>
-  inDirectory(async ({ dir, digestPath, freeze, starts, refuses }) => {
+  withNotes(async ({ dir, digestPath, freeze, starts, refuses }) => {
     const [resource, digest] = STORED.at(-1);
     await freeze(await read(["type: mine, port: 1"]));
     await Deno.writeTextFile(digestPath, digest);
@@ -179,7 +177,7 @@ Deno.test("frozen: a definition file that 0.1.0 left from an earlier freeze is i
   }));
 
 Deno.test("frozen: a definition file is replaced atomically, so a full disk or a kill -9 leaves no empty one", () =>
-  inDirectory(async ({ dir, freeze }) => {
+  withNotes(async ({ dir, freeze }) => {
     await freeze(await read(["type: mine, port: 1"]));
     const paths = ["digest", "json"].map((ending) => join(dir, `frozen.web.${ending}`));
     for (const path of paths) await Deno.link(path, `${path}.before`);

@@ -10,7 +10,7 @@ import { selfFencing, up } from "../../unit/agent/group_orders_bench.ts";
 import { contextsOn, group, resource } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
 import { until } from "../../kit/wait.ts";
-import { programsEnded } from "../os/until.ts";
+import { programsEnded } from "../os/programs_ended.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -5,7 +5,7 @@ import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { until } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { line, withFile } from "./history_file.ts";
 import { masked, rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
@@ -224,7 +224,7 @@ Deno.test("history file: records of the first seconds can be read both before an
       file.add(line(1));
       file.add(line(2));
       assert.deepEqual(await read(), [1, 2]);
-      await new Promise((resolve) => setTimeout(resolve, 400));
+      await sleep(400);
       file.add(line(3));
       assert.deepEqual(await read(), [1, 2, 3]);
     });

@@ -4,18 +4,17 @@ import { join } from "node:path";
 import { ResumeRequests } from "../../../core/features/mirror/resume_requests.ts";
 import { HANDLER } from "../../../plugins/mirror-disk/linux/handler.ts";
 import { LEAVING_FILE } from "../../../plugins/mirror-disk/metadata.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 
 const { signal } = new AbortController();
 
 /** Runs `work` with a mirror's directory that contains the handler. */
-async function withDirectory(work: (directory: string, questions: ResumeRequests) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-mirror-" });
-  try {
+function withRequests(work: (directory: string, questions: ResumeRequests) => Promise<void>): Promise<void> {
+  return inDirectory(async (directory) => {
     await Deno.writeTextFile(join(directory, "handler"), HANDLER);
     await work(directory, new ResumeRequests(directory));
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 /** Runs the handler to ask whether writes may continue. Resolves with its exit status. */
@@ -29,16 +28,12 @@ async function ask(directory: string, seconds: number): Promise<number> {
   return code;
 }
 
-async function firstQuestion(questions: ResumeRequests): Promise<string> {
-  for (;;) {
-    const [id] = await questions.pending();
-    if (id !== undefined) return id;
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
+function firstQuestion(questions: ResumeRequests): Promise<string> {
+  return until("the handler asks", async () => (await questions.pending())[0]);
 }
 
 Deno.test("mirror: the handler approves only after the agent has", async () => {
-  await withDirectory(async (directory, questions) => {
+  await withRequests(async (directory, questions) => {
     await questions.open();
     const exitStatus = ask(directory, 60);
     const id = await firstQuestion(questions);
@@ -52,7 +47,7 @@ Deno.test("mirror: the handler approves only after the agent has", async () => {
 });
 
 Deno.test("mirror: the handler refuses when the agent is dead, silent or gone, and when the data is being taken away", async () => {
-  await withDirectory(async (directory, questions) => {
+  await withRequests(async (directory, questions) => {
     assert.equal(await ask(directory, 60), 1, "there was never an agent");
     await questions.open();
     assert.equal(await ask(directory, 1), 1, "nobody answers");
@@ -74,7 +69,7 @@ Deno.test("mirror: the handler refuses when the agent is dead, silent or gone, a
 });
 
 Deno.test("mirror: a primary that holds its writes keeps asking past the timeout", async () => {
-  await withDirectory(async (directory, questions) => {
+  await withRequests(async (directory, questions) => {
     // The answer comes only after the timeout has run out.
     const drbdsetup = `#!/bin/sh
       echo 'exists resource name:md role:Primary suspended:fencing'
@@ -86,7 +81,7 @@ Deno.test("mirror: a primary that holds its writes keeps asking past the timeout
 });
 
 Deno.test("mirror: the answer for a handler that has timed out does not apply to the next one", async () => {
-  await withDirectory(async (directory, questions) => {
+  await withRequests(async (directory, questions) => {
     await questions.open();
     const first = ask(directory, 1);
     const id = await firstQuestion(questions);
@@ -97,7 +92,7 @@ Deno.test("mirror: the answer for a handler that has timed out does not apply to
 });
 
 Deno.test("mirror: a disk that was detached on purpose does not count as failed", async () => {
-  await withDirectory(async (directory) => {
+  await withRequests(async (directory) => {
     await Deno.writeTextFile(join(directory, LEAVING_FILE), "");
     const { code } = await new Deno.Command("/bin/sh", { args: [join(directory, "handler"), "local-io-error"] })
       .output();
@@ -107,7 +102,7 @@ Deno.test("mirror: a disk that was detached on purpose does not count as failed"
 });
 
 Deno.test("mirror: a disk failure and a split brain each leave a marker file", async () => {
-  await withDirectory(async (directory) => {
+  await withRequests(async (directory) => {
     for (const event of ["split-brain", "local-io-error", "after-resync-target"]) {
       const { code } = await new Deno.Command("/bin/sh", { args: [join(directory, "handler"), event] }).output();
       assert.equal(code, 0);
@@ -117,9 +112,8 @@ Deno.test("mirror: a disk failure and a split brain each leave a marker file", a
   });
 });
 
-Deno.test("handler requests: those to an earlier agent are removed before this one answers any", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-questions-" });
-  try {
+Deno.test("handler requests: those to an earlier agent are removed before this one answers any", () =>
+  inDirectory(async (directory) => {
     const questions = new ResumeRequests(directory);
     for (let round = 0; round < 20; round++) {
       for (const name of ["asked.old", "yes.old", "no.old"]) await Deno.writeTextFile(join(directory, name), "");
@@ -127,14 +121,10 @@ Deno.test("handler requests: those to an earlier agent are removed before this o
       await questions.close();
       assert.deepEqual([...Deno.readDirSync(directory)], []);
     }
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
-Deno.test("handler requests: they are found without a file system watch, until the agent stops", async () => {
-  const parent = await Deno.makeTempDir({ prefix: "baton-questions-" });
-  try {
+Deno.test("handler requests: they are found without a file system watch, until the agent stops", () =>
+  inDirectory(async (parent) => {
     // A directory that does not exist can't be watched.
     const questions = new ResumeRequests(join(parent, "md"));
     const found = new AbortController();
@@ -146,13 +136,10 @@ Deno.test("handler requests: they are found without a file system watch, until t
     await Deno.writeTextFile(join(questions.directory, "asked.one"), "");
     await watching;
     assert.ok(found.signal.aborted);
-  } finally {
-    await Deno.remove(parent, { recursive: true });
-  }
-});
+  }));
 
 Deno.test("mirror: the handler works without access to other processes or a random ID, as under SELinux", async () => {
-  await withDirectory(async (directory, questions) => {
+  await withRequests(async (directory, questions) => {
     const withoutProc = HANDLER.replace(/\/proc\/(?!uptime)/g, `${directory}/denied/`);
     await Deno.writeTextFile(join(directory, "handler"), withoutProc);
     await questions.open();

@@ -10,6 +10,7 @@ import type { ResourceConfig } from "../../../core/config/config.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import type { CopyLook, MirroredData } from "../../../core/plugin/mirrored.ts";
 import { dataRecord } from "../../../core/agent/schemas.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 /** A fake mirror, and all reports that the engine has received about it. */
 class FakeMirror implements AsyncDisposable {
@@ -78,11 +79,8 @@ class FakeMirror implements AsyncDisposable {
   }
 
   async until(condition: () => boolean): Promise<void> {
-    const untilMs = performance.now() + 120_000;
-    while (!condition()) {
-      assert.ok(performance.now() < untilMs, `in vain; heard: ${JSON.stringify(this.reported)}`);
-      await new Promise((resolve) => setTimeout(resolve, 5));
-    }
+    const describeFailure = () => `heard: ${JSON.stringify(this.reported)}`;
+    await until(`${condition}`, condition, { withinMs: 120_000, describeFailure });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -104,9 +102,9 @@ Deno.test("replica: the initial state and each change are reported once", async 
 Deno.test("replica: the mirror is brought up as soon as self-fencing has stopped its group", async () => {
   await using mirror = await FakeMirror.start();
   await mirror.until(() => mirror.calls.length === 1);
-  await new Promise((resolve) => setTimeout(resolve, 0));
+  await sleep(0);
   mirror.runner.selfFenced();
-  await new Promise((resolve) => setTimeout(resolve, 0));
+  await sleep(0);
   assert.deepEqual(mirror.calls, ["bringUp", "bringUp"]);
 });
 
@@ -166,7 +164,7 @@ Deno.test("replica: no poll runs while writes are resumed, so a loss at that mom
     mirror.during = () => Promise.resolve(void polls++);
     await mirror.see({});
     // Long enough for a poll that wrongly does not wait.
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await sleep(200);
     assert.equal(polls, 0);
   };
   await mirror.runner.resumeWrites(1, mirror.signal);
@@ -182,7 +180,7 @@ Deno.test("replica: the poll after a command finishes before another one begins"
   mirror.whileResuming = () => mirror.see({});
   mirror.during = async () => {
     assert.equal(++activePolls, 1);
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
     activePolls--;
   };
   await mirror.runner.resumeWrites(1, mirror.signal);

@@ -16,10 +16,11 @@ import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import script from "../../../plugins/script/resource.ts";
 import service from "../../../plugins/service/resource.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { until } from "../../kit/wait.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { endLeftovers, running } from "../os/leftover_processes.ts";
-import { programsEnded } from "../os/until.ts";
+import { programsEnded } from "../os/programs_ended.ts";
 import { contextsOn, type FakeOs, group, resource } from "../../unit/agent/helpers.ts";
 
 /** Factors that scale the time budget for retries on an overloaded machine, where programs start that much later. */
@@ -59,49 +60,49 @@ async function withBench(work: (bench: Bench) => Promise<void>, extras: GroupOrd
 
 async function withTime(timing: Timing, work: (bench: Bench) => Promise<void>, extras: GroupOrdersExtras) {
   const budgetMs = Math.floor(timing.stopMs * SELF_FENCING_SHARE);
-  const dir = await Deno.makeTempDir({ prefix: "baton-emergency stop-" });
-  await Deno.mkdir(join(dir, "nics", "eth0", "addresses"), { recursive: true });
-  await Deno.mkdir(join(dir, "services"));
-  const os = new SimulatedOs(dir, () => {});
-  const contexts = contextsOn(os as unknown as FakeOs);
-  const answers: Event[] = [];
-  let orders: GroupOrders | undefined;
-  try {
-    await work({
-      dir,
-      os,
-      script: (name, start, stop) => {
-        const options = { start: ["sh", "-c", start, name, dir], stop: ["sh", "-c", stop, name, dir] };
-        return resource(name, script as Partial<ResourcePlugin<never>> as ResourcePlugin, {
-          options: new Map([["server1", options]]),
-        });
-      },
-      activate: async (...resources) => {
-        const own = { mark: markOf(dir, "server1", "g"), ...extras };
-        orders = new GroupOrders(group(...resources), contexts, () => timing, (event) => answers.push(event), own);
-        for (const { name } of resources) {
-          const order = { do: "activate", group: "g", resource: name, epoch: 1, cause: "start", attempt: 1 } as const;
-          await orders.execute(order, orders.ticket());
-          assert.equal((answers.at(-1) as { failure?: unknown }).failure, undefined);
-        }
-      },
-      emergencyStop: async () => {
-        const watch = new Stopwatch();
-        await orders!.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders!.ticket());
-        const { failure } = answers.at(-1) as { failure?: { message: string } };
-        const ms = watch.ownMs;
-        return failure === undefined ? { ms } : { failure: failure.message, ms };
-      },
-      budgetMs,
-      log: async () => (await Deno.readTextFile(join(dir, "log")).catch(() => "")).trim().split("\n"),
-    });
-  } finally {
-    await orders?.close();
-    await orders?.disarm();
-    await programsEnded();
-    contexts.close();
-    await Deno.remove(dir, { recursive: true });
-  }
+  await inDirectory(async (dir) => {
+    await Deno.mkdir(join(dir, "nics", "eth0", "addresses"), { recursive: true });
+    await Deno.mkdir(join(dir, "services"));
+    const os = new SimulatedOs(dir, () => {});
+    const contexts = contextsOn(os as unknown as FakeOs);
+    const answers: Event[] = [];
+    let orders: GroupOrders | undefined;
+    try {
+      await work({
+        dir,
+        os,
+        script: (name, start, stop) => {
+          const options = { start: ["sh", "-c", start, name, dir], stop: ["sh", "-c", stop, name, dir] };
+          return resource(name, script as Partial<ResourcePlugin<never>> as ResourcePlugin, {
+            options: new Map([["server1", options]]),
+          });
+        },
+        activate: async (...resources) => {
+          const own = { mark: markOf(dir, "server1", "g"), ...extras };
+          orders = new GroupOrders(group(...resources), contexts, () => timing, (event) => answers.push(event), own);
+          for (const { name } of resources) {
+            const order = { do: "activate", group: "g", resource: name, epoch: 1, cause: "start", attempt: 1 } as const;
+            await orders.execute(order, orders.ticket());
+            assert.equal((answers.at(-1) as { failure?: unknown }).failure, undefined);
+          }
+        },
+        emergencyStop: async () => {
+          const watch = new Stopwatch();
+          await orders!.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders!.ticket());
+          const { failure } = answers.at(-1) as { failure?: { message: string } };
+          const ms = watch.ownMs;
+          return failure === undefined ? { ms } : { failure: failure.message, ms };
+        },
+        budgetMs,
+        log: async () => (await Deno.readTextFile(join(dir, "log")).catch(() => "")).trim().split("\n"),
+      });
+    } finally {
+      await orders?.close();
+      await orders?.disarm();
+      await programsEnded();
+      contexts.close();
+    }
+  });
 }
 
 /** An address on the simulated NIC, and one that needs a network that is gone. */
@@ -197,30 +198,30 @@ Deno.test("self-fencing: a service whose stop hangs is killed and stopped again"
       return ["test", name];
     }
   }
-  const dir = await Deno.makeTempDir({ prefix: "baton-emergency stop-" });
-  await Deno.mkdir(join(dir, "services"));
-  await Deno.writeTextFile(join(dir, "services", "db"), "running");
-  const os = new Stubborn(dir, () => {});
-  const contexts = contextsOn(os as unknown as FakeOs);
-  const answers: Event[] = [];
-  const config = group(
-    resource("db", service as Partial<ResourcePlugin<never>> as ResourcePlugin, {
-      options: new Map([["server1", { service: "db" }]]),
-    }),
-  );
-  const orders = new GroupOrders(config, contexts, () => TIMING, (event) => answers.push(event));
-  try {
-    const budgetMs = Math.floor(TIMING.stopMs * SELF_FENCING_SHARE);
-    await orders.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
-    assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
-    assert.deepEqual(calls, ["stop", "kill", "stop"]);
-    assert.equal(await Deno.readTextFile(join(dir, "services", "db")), "stopped");
-  } finally {
-    await orders.close();
-    await orders.disarm();
-    contexts.close();
-    await Deno.remove(dir, { recursive: true });
-  }
+  await inDirectory(async (dir) => {
+    await Deno.mkdir(join(dir, "services"));
+    await Deno.writeTextFile(join(dir, "services", "db"), "running");
+    const os = new Stubborn(dir, () => {});
+    const contexts = contextsOn(os as unknown as FakeOs);
+    const answers: Event[] = [];
+    const config = group(
+      resource("db", service as Partial<ResourcePlugin<never>> as ResourcePlugin, {
+        options: new Map([["server1", { service: "db" }]]),
+      }),
+    );
+    const orders = new GroupOrders(config, contexts, () => TIMING, (event) => answers.push(event));
+    try {
+      const budgetMs = Math.floor(TIMING.stopMs * SELF_FENCING_SHARE);
+      await orders.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
+      assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
+      assert.deepEqual(calls, ["stop", "kill", "stop"]);
+      assert.equal(await Deno.readTextFile(join(dir, "services", "db")), "stopped");
+    } finally {
+      await orders.close();
+      await orders.disarm();
+      contexts.close();
+    }
+  });
 });
 
 Deno.test("self-fencing: an agent that will hand over to its switch uses half of the time, and leaves the rest to the switch", () =>

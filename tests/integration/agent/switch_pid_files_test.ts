@@ -1,16 +1,14 @@
 import assert from "node:assert/strict";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { SWITCH_NAME } from "../../../core/os/switch_lines.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { sleep } from "../../kit/wait.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
-async function withFiles(work: (files: SwitchPidFiles, dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+function withFiles(work: (files: SwitchPidFiles, dir: string) => Promise<void>): Promise<void> {
+  return inDirectory(async (dir) => {
     await work(new SwitchPidFiles(dir), dir);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
+  });
 }
 
 /** A process that looks like a switch and ends by itself. */

@@ -11,6 +11,7 @@ import { Route53Records } from "../../../core/aws/route53_client.ts";
 import { connections } from "../../../core/aws/tunnel.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
+import { sleep } from "../../kit/wait.ts";
 import { faultOf } from "./helpers.ts";
 import { PROXIED_HOST, type SlowEndpoint, slowEndpoint } from "./slow_endpoint.ts";
 
@@ -74,7 +75,7 @@ for (const transport of ["TLS", "proxy"] as const) {
       await refused(send(checkLease, "/one"), refusal);
       assert.deepEqual([state.looked, endpoint.received], [1, ""]);
       // With a valid lease the request is sent, however slow the connection is.
-      endpoint[stage] = () => new Promise((resolve) => setTimeout(resolve, 100));
+      endpoint[stage] = () => sleep(100);
       state.over = false;
       await send(checkLease, "/two");
       assert.match(endpoint.received, /^POST \/two HTTP\/1\.1\r\n/);
@@ -94,7 +95,7 @@ for (const transport of TRANSPORTS) {
     state.over = false;
     await send(checkLease, "/two");
     // The connection returns to the pool in the next turn of the event loop.
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await sleep(20);
     const heard = endpoint.received;
     assert.match(heard, /^POST \/two /);
     assert.equal(Object.values(agent.freeSockets).flat().length, 1, "one is kept");
@@ -176,7 +177,7 @@ async function throughTls(
   assert.equal(fault.uncertain, true);
   assert.equal(endpoint.received, "");
   leftMs = 5_000;
-  endpoint.beforeTls = () => new Promise((resolve) => setTimeout(resolve, 100));
+  endpoint.beforeTls = () => sleep(100);
   await change(accessTo(endpoint), () => leftMs);
   assert.match(endpoint.received, /^POST /);
 }

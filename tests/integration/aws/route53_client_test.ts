@@ -4,6 +4,7 @@ import { type DnsRecord, Route53Records } from "../../../core/aws/route53_client
 import "../../../core/aws/sdk_route53.ts";
 import { type HostedZone, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
+import { until } from "../../kit/wait.ts";
 import { faultOf } from "./helpers.ts";
 import { accessTo } from "../conformance/sandbox_access.ts";
 
@@ -68,7 +69,7 @@ Deno.test("Route 53: a record is written, read, eventually in sync, and deleted 
     assert.equal(await records.remove({ ...OURS, values: ["10.0.120.100"] }, signal), false);
     assert.equal(recordOf(sandbox), undefined);
     // The change becomes INSYNC eventually.
-    while (!await records.isInSync(change, signal)) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until("the change is in sync", () => records.isInSync(change, signal), { everyMs: 20 });
   }));
 
 Deno.test("Route 53: nothing is written without a lease, even if the lease ends during the call", () =>

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { atMost, bounded, elapsed, GRACE_MS } from "../../../core/base/deadline.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 const never = () => new Promise<never>(() => {});
@@ -67,7 +68,7 @@ timerTest("a failure of abandoned work is no unhandled rejection", async () => {
     { name: "TimeoutError" },
   );
   fail(new Error("late"));
-  await new Promise((resolve) => setTimeout(resolve, 5));
+  await sleep(5);
 });
 
 timerTest("elapsed returns whether the time has passed, and never rejects", async () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
+import { inDirectory } from "../../kit/directory.ts";
 
 const MODULE = new URL("../../../core/base/file_access.ts", import.meta.url).href;
 
@@ -25,15 +26,11 @@ const PROGRAM = `
   writer.close();
   Deno.exit();`;
 
-Deno.test("file access: writes that hang delay only their directory's writes, and reads only their path's reads", async () => {
-  const cwd = await Deno.makeTempDir();
-  try {
+Deno.test("file access: writes that hang delay only their directory's writes, and reads only their path's reads", () =>
+  inDirectory(async (cwd) => {
     await Deno.mkdir(join(cwd, "hung"));
     execFileSync("mkfifo", [join(cwd, "hung", "pipe"), join(cwd, "mount")]);
     const options = { args: ["eval", "--no-config", PROGRAM], cwd, signal: AbortSignal.timeout(60_000) };
     const { stdout, stderr } = await new Deno.Command(Deno.execPath(), options).output();
     assert.equal(new TextDecoder().decode(stdout), "one two\n", new TextDecoder().decode(stderr));
-  } finally {
-    await Deno.remove(cwd, { recursive: true });
-  }
-});
+  }));

@@ -5,6 +5,8 @@ import { main } from "../../../core/app/main.ts";
 import { FEATURES } from "../../../core/features/registry.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { sampleOutage } from "../../unit/http/sample_outage.ts";
@@ -44,53 +46,53 @@ const RECORD = {
  */
 export async function withAgent(work: (file: string, dir: string) => Promise<void>, slowMs = 0): Promise<void> {
   const slowly = async <Answer>(answer: Answer) => {
-    await new Promise((resolve) => setTimeout(resolve, slowMs));
+    await sleep(slowMs);
     return answer;
   };
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const stateDir = join(dir, "state");
-  await Deno.mkdir(stateDir);
-  const file = join(dir, "cluster.yaml");
-  const report = {
-    server: "server1",
-    version: "1",
-    digest: "d",
-    run: 1,
-    at: new Date().toISOString(),
-    elapsedMs: 5,
-    findings: [],
-  };
-  const agent = agentOf({
-    view: () => statusOf(),
-    operations: operationsOf(() => undefined),
-    drills: {
-      end: () => {},
-      begin: () => Promise.resolve({ carrier: "server1", to: "server2", isolationMs: null, shortened: false }),
-    },
-    engineState: () => ({ me: "server1" }),
-    history: {
-      read: () => slowly({ server: "server1", nowMs: Date.now(), records: [RECORD], missing: [] }),
-      why: () => slowly({ whyReport: sampleOutage(), missing: [] }),
-    },
-    apply: () =>
-      slowly({
-        generation: 3,
-        digest: "a",
-        reach: "live" as const,
-        order: ["server1"],
-        late: [],
-        warnings: [],
-        stops: [],
-      }),
-    preflight: (all) => slowly({ own: report, peers: defined({ server2: all ? report : undefined }), readiness: [] }),
-  });
-  const token = await writeToken(stateDir);
-  const at = { host: "127.0.0.1", port: 0 };
-  const server = await serveStatus({ features: FEATURES, at, agent, token, stateDir, version: "1", names: [] });
-  try {
-    await Deno.writeTextFile(
-      file,
-      `cluster: demo
+  await inDirectory(async (dir) => {
+    const stateDir = join(dir, "state");
+    await Deno.mkdir(stateDir);
+    const file = join(dir, "cluster.yaml");
+    const report = {
+      server: "server1",
+      version: "1",
+      digest: "d",
+      run: 1,
+      at: new Date().toISOString(),
+      elapsedMs: 5,
+      findings: [],
+    };
+    const agent = agentOf({
+      view: () => statusOf(),
+      operations: operationsOf(() => undefined),
+      drills: {
+        end: () => {},
+        begin: () => Promise.resolve({ carrier: "server1", to: "server2", isolationMs: null, shortened: false }),
+      },
+      engineState: () => ({ me: "server1" }),
+      history: {
+        read: () => slowly({ server: "server1", nowMs: Date.now(), records: [RECORD], missing: [] }),
+        why: () => slowly({ whyReport: sampleOutage(), missing: [] }),
+      },
+      apply: () =>
+        slowly({
+          generation: 3,
+          digest: "a",
+          reach: "live" as const,
+          order: ["server1"],
+          late: [],
+          warnings: [],
+          stops: [],
+        }),
+      preflight: (all) => slowly({ own: report, peers: defined({ server2: all ? report : undefined }), readiness: [] }),
+    });
+    const token = await writeToken(stateDir);
+    const at = { host: "127.0.0.1", port: 0 };
+    const server = await serveStatus({ features: FEATURES, at, agent, token, stateDir, version: "1", names: [] });
+    try {
+      await Deno.writeTextFile(
+        file,
+        `cluster: demo
 state: state
 status: ${new URL(server.url).host}
 servers: { server1: { interconnect: 10.0.110.100 }, server2: { interconnect: 10.0.120.100 } }
@@ -105,10 +107,10 @@ groups:
         individually: { server2: { eni: eni-0123456789abcdef1 } }
 monitors: { tcp1: { type: tcp, host: 127.0.0.1, port: 9, recovery: { target: failover1 } } }
 `,
-    );
-    await work(file, dir);
-  } finally {
-    await server.close();
-    await Deno.remove(dir, { recursive: true });
-  }
+      );
+      await work(file, dir);
+    } finally {
+      await server.close();
+    }
+  });
 }

@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { ApplyOutcome } from "../../../core/features/apply/coordinator.ts";
 import { main } from "../../../core/app/main.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -17,40 +18,40 @@ const BOTH_TIE_BREAKERS =
 /** Applies a configuration with another tie-breaker. The agent returns this outcome. Resolves with the output. */
 async function applied(more: Partial<ApplyOutcome>, oldKeys = "", newKeys = ""): Promise<{ out: string; err: string }> {
   assert.notEqual(OTHER_TIE_BREAKER, VIP);
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const outcome: ApplyOutcome = {
-    generation: 3,
-    digest: "d",
-    reach: "agent",
-    order: [],
-    late: [],
-    warnings: [],
-    ...more,
-  };
-  const agent = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, async (request) => {
-    await request.text();
-    return Response.json(request.method === "POST" ? { outcome } : { file: null, view: { groups: [] } });
+  return await inDirectory(async (directory) => {
+    const outcome: ApplyOutcome = {
+      generation: 3,
+      digest: "d",
+      reach: "agent",
+      order: [],
+      late: [],
+      warnings: [],
+      ...more,
+    };
+    const agent = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, async (request) => {
+      await request.text();
+      return Response.json(request.method === "POST" ? { outcome } : { file: null, view: { groups: [] } });
+    });
+    const { log, error } = console;
+    const [out, err]: [string[], string[]] = [[], []];
+    try {
+      const [path, wanted] = [join(directory, "cluster.yaml"), join(directory, "wanted.yaml")];
+      await Deno.writeTextFile(path, oldKeys + VIP);
+      await Deno.writeTextFile(wanted, newKeys + OTHER_TIE_BREAKER);
+      await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+      await Deno.mkdir(join(directory, "state"));
+      await writeToken(join(directory, "state"));
+      console.log = (text: string) => void out.push(text);
+      console.error = (text: string) => void err.push(text);
+      const url = `http://127.0.0.1:${agent.addr.port}`;
+      const status = await main(["apply", wanted, "-c", path, "--url", url, "--wait", "0"]);
+      assert.equal(status, 0, err.join("\n"));
+      return { out: out.join("\n"), err: err.join("\n") };
+    } finally {
+      Object.assign(console, { log, error });
+      await agent.shutdown();
+    }
   });
-  const { log, error } = console;
-  const [out, err]: [string[], string[]] = [[], []];
-  try {
-    const [path, wanted] = [join(directory, "cluster.yaml"), join(directory, "wanted.yaml")];
-    await Deno.writeTextFile(path, oldKeys + VIP);
-    await Deno.writeTextFile(wanted, newKeys + OTHER_TIE_BREAKER);
-    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
-    await Deno.mkdir(join(directory, "state"));
-    await writeToken(join(directory, "state"));
-    console.log = (text: string) => void out.push(text);
-    console.error = (text: string) => void err.push(text);
-    const url = `http://127.0.0.1:${agent.addr.port}`;
-    const status = await main(["apply", wanted, "-c", path, "--url", url, "--wait", "0"]);
-    assert.equal(status, 0, err.join("\n"));
-    return { out: out.join("\n"), err: err.join("\n") };
-  } finally {
-    Object.assign(console, { log, error });
-    await agent.shutdown();
-    await Deno.remove(directory, { recursive: true });
-  }
 }
 
 Deno.test("apply prints a warning about the change once, and also one that only the agent has", async () => {

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { inDirectory as inFolder } from "../../kit/directory.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
 import { type MASKS, samplesIn, shows } from "../../unit/docs_samples.ts";
 import { withSimulated } from "./simulated_agent.ts";
@@ -41,7 +41,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
     // These durations are promises.
     masks: ["directory"],
     print: async ([check]) => [
-      await inDirectory(async (path) => {
+      await outputInDirectory(async (path) => {
         await Deno.writeTextFile(path, /^```yaml\n([^]*?)^```/m.exec(read("docs/overview.md"))![1]!);
         return [...argumentsOf(check!), "-c", path];
       }),
@@ -50,7 +50,9 @@ const CHECKS: Readonly<Record<string, Check>> = {
   "docs/quick-start.md: In an empty AWS account": {
     masks: ["directory"],
     print: async ([init]) => [
-      await inDirectory((path) => [...argumentsOf(init!.replace("$bucket", "baton-123456789012")), "--out", path]),
+      await outputInDirectory((
+        path,
+      ) => [...argumentsOf(init!.replace("$bucket", "baton-123456789012")), "--out", path]),
     ],
   },
   "docs/status.md: Read the status": {
@@ -105,14 +107,12 @@ const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])
 const argumentsOf = (command: string) => command.split(" ").slice(1);
 
 /** Returns the output of a command. `prepare` gets the path of `cluster.yaml` in a new directory. */
-async function inDirectory(prepare: (path: string) => string[] | Promise<string[]>): Promise<string> {
-  let printed = "";
-  await inFolder(async (directory) => {
+function outputInDirectory(prepare: (path: string) => string[] | Promise<string[]>): Promise<string> {
+  return inDirectory(async (directory) => {
     const { status, out, err } = await baton(await prepare(join(directory, "cluster.yaml")));
     assert.deepEqual({ status, err }, { status: 0, err: "" });
-    printed = out;
+    return out;
   });
-  return printed;
 }
 
 const ALL = globSync(["README.md", "docs/*.md"], { cwd: ROOT }).flatMap((page) =>

@@ -6,9 +6,11 @@ import { type DrillParams, runDrill } from "../../../core/features/drill/run_dri
 import { WaitReporter } from "../../../core/cli/waiting.ts";
 import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { RecordedCluster } from "../../unit/history/recorded.ts";
 import { untilClosed } from "../../kit/until_closed.ts";
+import { until } from "../../kit/wait.ts";
 
 const DRILL_REQUEST: DrillParams = {
   group: "web",
@@ -113,58 +115,58 @@ Deno.test({
       if (!pathname.endsWith("/drill")) return Response.json(statusOf());
       return Response.json({ carrier: "server1", to: "server2", isolationMs: null, shortened: false });
     });
-    const dir = await Deno.makeTempDir({ prefix: "baton-drill-" });
-    try {
-      const config = join(dir, "cluster.yaml");
-      await Deno.writeTextFile(
-        config,
-        `cluster: demo
+    await inDirectory(async (dir) => {
+      try {
+        const config = join(dir, "cluster.yaml");
+        await Deno.writeTextFile(
+          config,
+          `cluster: demo
 state: ${JSON.stringify(dir)}
 status: 127.0.0.1:${server.addr.port}
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 `,
-      );
-      await Deno.writeTextFile(join(dir, "probe.sh"), PROBE, { mode: 0o755 });
-      for (const signal of ["SIGINT", "SIGHUP"] as const) {
-        const directory = join(dir, signal);
-        await Deno.mkdir(directory);
-        const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
-        const drill = ["drill", "failover1", "--yes", "--max-outage", "30s", "-c", config];
-        const child = new Deno.Command(Deno.execPath(), {
-          args: ["run", "-A", "-q", "--no-check", main, ...drill, "--probe", `${join(dir, "probe.sh")} ${directory}`],
-          env: { NO_COLOR: "1", BATON_TOKEN: "t" },
-          stdin: "null",
-          stdout: "null",
-          stderr: "piped",
-        }).spawn();
-        let output = "";
-        let pids: number[] = [];
-        for await (const part of child.stderr.pipeThrough(new TextDecoderStream())) {
-          output += part;
-          if (!part.includes("has started")) continue;
-          while (pids.length === 0) {
-            await new Promise((resolve) => setTimeout(resolve, 10));
-            const text = await Deno.readTextFile(join(directory, "pids")).catch(() => "");
-            pids = text.trim().split("\n").filter((line) => line !== "").map(Number);
-          }
-          child.kill(signal);
-        }
-        const { code } = await child.status;
-        pids = (await Deno.readTextFile(join(directory, "pids"))).trim().split("\n").map(Number);
-        const left = pids.filter(runs);
-        for (const pid of left) Deno.kill(-pid, "SIGKILL");
-        assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${output}`);
-        assert.match(
-          output,
-          /failover1 .*server2; .*30 s .*--max-outage.* cancelled/,
         );
+        await Deno.writeTextFile(join(dir, "probe.sh"), PROBE, { mode: 0o755 });
+        for (const signal of ["SIGINT", "SIGHUP"] as const) {
+          const directory = join(dir, signal);
+          await Deno.mkdir(directory);
+          const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
+          const drill = ["drill", "failover1", "--yes", "--max-outage", "30s", "-c", config];
+          const child = new Deno.Command(Deno.execPath(), {
+            args: ["run", "-A", "-q", "--no-check", main, ...drill, "--probe", `${join(dir, "probe.sh")} ${directory}`],
+            env: { NO_COLOR: "1", BATON_TOKEN: "t" },
+            stdin: "null",
+            stdout: "null",
+            stderr: "piped",
+          }).spawn();
+          let output = "";
+          let pids: number[] = [];
+          for await (const part of child.stderr.pipeThrough(new TextDecoderStream())) {
+            output += part;
+            if (!part.includes("has started")) continue;
+            await until("the process IDs are written", async () => {
+              const text = await Deno.readTextFile(join(directory, "pids")).catch(() => "");
+              pids = text.trim().split("\n").filter((line) => line !== "").map(Number);
+              return pids.length > 0;
+            });
+            child.kill(signal);
+          }
+          const { code } = await child.status;
+          pids = (await Deno.readTextFile(join(directory, "pids"))).trim().split("\n").map(Number);
+          const left = pids.filter(runs);
+          for (const pid of left) Deno.kill(-pid, "SIGKILL");
+          assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${output}`);
+          assert.match(
+            output,
+            /failover1 .*server2; .*30 s .*--max-outage.* cancelled/,
+          );
+        }
+        assert.ok(!asked.some((path) => path.endsWith("/move")));
+      } finally {
+        await server.shutdown();
       }
-      assert.ok(!asked.some((path) => path.endsWith("/move")));
-    } finally {
-      await server.shutdown();
-      await Deno.remove(dir, { recursive: true });
-    }
+    });
   },
 });
 

@@ -5,6 +5,7 @@ import { Store } from "../../../core/features/history/store.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { batonCommand } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** A command that has not exited by then counts as hanging. */
 const EXIT_TIMEOUT_MS = 20_000;
@@ -74,48 +75,47 @@ Deno.test({
   },
 });
 
-Deno.test("journal --follow: reads the journal of an agent that starts later, and reports its absence once", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-follow-" });
-  let up = false;
-  let refused = 0;
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
-    const { pathname, searchParams } = new URL(request.url);
-    if (!up) {
-      // The first poll and several more find no agent.
-      up = ++refused >= 8;
-      return new Response("", { status: 503 });
-    }
-    if (pathname === "/api/v1/status") return Response.json(statusOf());
-    const records = (searchParams.get("servers") ?? "server1,server2").split(",").map((name) => recordOf(name, 2));
-    return Response.json({ server: "server1", nowMs: Date.now(), records: records.toReversed(), missing: [] });
-  });
-  try {
-    const store = Store.open(dir);
-    store.append([recordOf("server1", 1)]);
-    store.close();
-    const config = join(dir, "cluster.yaml");
-    await Deno.writeTextFile(
-      config,
-      `cluster: demo
+Deno.test("journal --follow: reads the journal of an agent that starts later, and reports its absence once", () =>
+  inDirectory(async (dir) => {
+    let up = false;
+    let refused = 0;
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
+      const { pathname, searchParams } = new URL(request.url);
+      if (!up) {
+        // The first poll and several more find no agent.
+        up = ++refused >= 8;
+        return new Response("", { status: 503 });
+      }
+      if (pathname === "/api/v1/status") return Response.json(statusOf());
+      const records = (searchParams.get("servers") ?? "server1,server2").split(",").map((name) => recordOf(name, 2));
+      return Response.json({ server: "server1", nowMs: Date.now(), records: records.toReversed(), missing: [] });
+    });
+    try {
+      const store = Store.open(dir);
+      store.append([recordOf("server1", 1)]);
+      store.close();
+      const config = join(dir, "cluster.yaml");
+      await Deno.writeTextFile(
+        config,
+        `cluster: demo
 state: ${JSON.stringify(dir)}
 status: 127.0.0.1:${server.addr.port}
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 `,
-    );
-    const child = start("journal", "--follow", "--json", "-c", config);
-    const errorOutput = new Response(child.stderr).text();
-    const seen: string[] = [];
-    for await (const part of child.stdout.pipeThrough(new TextDecoderStream())) {
-      const records = part.trim().split("\n").map((line) => JSON.parse(line) as HistoryRecord);
-      seen.push(...records.map(({ server, number }) => `${server} ${number}`));
-      if (records.some(({ number }) => number === 2)) child.kill("SIGKILL");
+      );
+      const child = start("journal", "--follow", "--json", "-c", config);
+      const errorOutput = new Response(child.stderr).text();
+      const seen: string[] = [];
+      for await (const part of child.stdout.pipeThrough(new TextDecoderStream())) {
+        const records = part.trim().split("\n").map((line) => JSON.parse(line) as HistoryRecord);
+        seen.push(...records.map(({ server, number }) => `${server} ${number}`));
+        if (records.some(({ number }) => number === 2)) child.kill("SIGKILL");
+      }
+      await child.status;
+      assert.deepEqual(seen, ["server1 1", "server1 2"]);
+      assert.equal((await errorOutput).match(/not responding/g)?.length, 1, await errorOutput);
+    } finally {
+      await server.shutdown();
     }
-    await child.status;
-    assert.deepEqual(seen, ["server1 1", "server1 2"]);
-    assert.equal((await errorOutput).match(/not responding/g)?.length, 1, await errorOutput);
-  } finally {
-    await server.shutdown();
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));

@@ -20,6 +20,7 @@ import { explained, Fault } from "../../../core/base/fault.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
 import { ErrorReply } from "../../../plugins/redis/connection.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { sourcesBelow } from "../../unit/explain/scan_codes.ts";
 
 /** An instance of each error class that ends a command, with its expected code and exit status. */
@@ -148,9 +149,8 @@ async function failureOf(...args: string[]): Promise<{ status: number; err: stri
   }
 }
 
-Deno.test("errors: every invalid command ends with a code that explain knows", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+Deno.test("errors: every invalid command ends with a code that explain knows", () =>
+  inDirectory(async (dir) => {
     const gone = join(dir, "gone", "cluster.yaml");
     const broken = join(dir, "broken.yaml");
     await Deno.writeTextFile(broken, "cluster: [");
@@ -184,7 +184,4 @@ Deno.test("errors: every invalid command ends with a code that explain knows", a
       assert.ok(status > 0, args.join(" "));
       assert.match(err, new RegExp(`\\(explain ${code}\\)$`), `baton ${args.join(" ")}\n${err}`);
     }
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));

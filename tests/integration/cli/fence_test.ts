@@ -10,6 +10,7 @@ import { styleFor } from "../../../core/base/style.ts";
 import type { View } from "../../../core/cluster/view.ts";
 import { endpointOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -89,32 +90,32 @@ Deno.test("status: shows when a failover waits for fencing, and nothing if no fe
 });
 
 /** An agent's endpoint with its token and a cluster.yaml that names them. */
-async function withAgent(answer: Why | undefined, work: (config: string, requests: unknown[]) => Promise<void>) {
-  const directory = await Deno.makeTempDir({ prefix: "baton-confirm-" });
-  const requests: unknown[] = [];
-  const token = await writeToken(directory);
-  const operations = operationsOf((request) => {
-    requests.push(request);
-    return answer;
-  });
-  const endpoint = endpointOf({ view: () => statusOf(null, null), operations }, token);
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, endpoint);
-  try {
-    const config = `${directory}/cluster.yaml`;
-    await Deno.writeTextFile(
-      config,
-      `cluster: c
+function withAgent(answer: Why | undefined, work: (config: string, requests: unknown[]) => Promise<void>) {
+  return inDirectory(async (directory) => {
+    const requests: unknown[] = [];
+    const token = await writeToken(directory);
+    const operations = operationsOf((request) => {
+      requests.push(request);
+      return answer;
+    });
+    const endpoint = endpointOf({ view: () => statusOf(null, null), operations }, token);
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, endpoint);
+    try {
+      const config = `${directory}/cluster.yaml`;
+      await Deno.writeTextFile(
+        config,
+        `cluster: c
 state: ${JSON.stringify(directory)}
 status: 127.0.0.1:${server.addr.port}
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 `,
-    );
-    await work(config, requests);
-  } finally {
-    await server.shutdown();
-    await Deno.remove(directory, { recursive: true });
-  }
+      );
+      await work(config, requests);
+    } finally {
+      await server.shutdown();
+    }
+  });
 }
 
 Deno.test("confirm-stopped: without --yes it explains the consequences, and sends no request", () =>

@@ -1,29 +1,20 @@
 /** Untrusted text is sanitized before it reaches a terminal, a log or the journal. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Agent } from "../../../core/agent/agent.ts";
 import { Journal, type JournalLine } from "../../../core/agent/journal.ts";
 import { main } from "../../../core/app/main.ts";
 import { warning } from "../../../core/cluster/reasons.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
-import { EXTENSIONS } from "../../../core/features/registry.ts";
-import type { DeadMansSwitch } from "../../../core/os/os.ts";
-import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { RAW } from "../../unit/base/raw_text.ts";
-import { freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";
+import { freePorts, quiet } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { until } from "../../kit/wait.ts";
+import { Machine, startOwnAgent, withAgents } from "../agent/own_agents.ts";
 
 const NASTY = "\x1b[2J\x1b]0;owned\x07 bell\rback\x9b31m";
-
-class Machine extends SimulatedOs {
-  override deadMansSwitch(): Promise<DeadMansSwitch> {
-    return idleSwitch();
-  }
-}
 
 async function baton(...args: string[]): Promise<{ status: number; said: string[] }> {
   const said: string[] = [];
@@ -90,7 +81,7 @@ Deno.test({
   name: "foreign text: what scripts print reaches journal, log and status as plain text",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    inDirectory(async (dir) => {
+    withAgents(async (dir) => {
       const fail = JSON.stringify(["sh", "-c", String.raw`printf '\033[2J\033]0;owned\007 bell\rback\n' >&2; exit 3`]);
       const [port] = freePorts(1);
       const file = join(dir, "cluster.yaml");
@@ -105,8 +96,7 @@ monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s
 `,
       );
       const received: unknown[] = [];
-      const agent = await Agent.start({
-        extensions: EXTENSIONS,
+      const agent = await startOwnAgent({
         config: await loadConfig(file, { plugins: pluginLoader({ builtIns, dropInDirs: [] }), server: "server1" }),
         server: "server1",
         version: "1",
@@ -115,23 +105,18 @@ monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s
         onJournal: (line) => received.push(line),
         log: () => ({ ...quiet, warn: (text) => received.push(text) }),
       });
-      try {
-        await until("both have failed", () => {
-          const { reasons, checks } = agent.view();
-          return (checks["look"] ?? null) !== null && reasons.some(({ code }) => code === "activation-failed");
-        });
-        const texts: string[] = [];
-        const collect = (value: unknown): void => {
-          if (typeof value === "string") texts.push(value);
-          else if (typeof value === "object" && value !== null) Object.values(value).forEach(collect);
-        };
-        collect(agent.view());
-        collect(received);
-        assert.ok(texts.filter((text) => text.includes("owned")).length > 3);
-        for (const text of texts) assertPlain("status", text);
-      } finally {
-        agent.abandon("the test is over");
-        await agent.settled();
-      }
+      await until("both have failed", () => {
+        const { reasons, checks } = agent.view();
+        return (checks["look"] ?? null) !== null && reasons.some(({ code }) => code === "activation-failed");
+      });
+      const texts: string[] = [];
+      const collect = (value: unknown): void => {
+        if (typeof value === "string") texts.push(value);
+        else if (typeof value === "object" && value !== null) Object.values(value).forEach(collect);
+      };
+      collect(agent.view());
+      collect(received);
+      assert.ok(texts.filter((text) => text.includes("owned")).length > 3);
+      for (const text of texts) assertPlain("status", text);
     }),
 });

@@ -6,37 +6,38 @@ import { Store } from "../../../core/features/history/store.ts";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
 import { ALL_RECORDS, fetchHistory } from "../../../core/features/history/client.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { healthy } from "../../unit/problems/healthy.ts";
 
 /** Runs `work` with a client of an agent that has written `records` before. */
-async function withHistory(records: readonly HistoryRecord[], work: (client: AgentClient) => Promise<void>) {
-  const stateDir = await Deno.makeTempDir({ prefix: "baton-journal-" });
-  const store = Store.open(stateDir);
-  store.append(records);
-  store.close();
-  const history = new AgentHistory({
-    stateDir,
-    server: "server1",
-    incarnation: "now",
-    nowMs: () => performance.now(),
-    wallMs: () => Date.now(),
-    intervalMs: 100,
-    heartbeat: () => null,
-    others: ["server2"],
-    sendsClients: () => false,
-    record: () => {},
-    view: () => healthy().view,
+function withHistory(records: readonly HistoryRecord[], work: (client: AgentClient) => Promise<void>) {
+  return inDirectory(async (stateDir) => {
+    const store = Store.open(stateDir);
+    store.append(records);
+    store.close();
+    const history = new AgentHistory({
+      stateDir,
+      server: "server1",
+      incarnation: "now",
+      nowMs: () => performance.now(),
+      wallMs: () => Date.now(),
+      intervalMs: 100,
+      heartbeat: () => null,
+      others: ["server2"],
+      sendsClients: () => false,
+      record: () => {},
+      view: () => healthy().view,
+    });
+    try {
+      const get = (path: string) => {
+        const query = Object.fromEntries(new URL(path, "http://agent").searchParams);
+        return route.handle({ agent: { history }, query } as never).then(({ body }) => body);
+      };
+      await work({ get } as unknown as AgentClient);
+    } finally {
+      await history.close();
+    }
   });
-  try {
-    const get = (path: string) => {
-      const query = Object.fromEntries(new URL(path, "http://agent").searchParams);
-      return route.handle({ agent: { history }, query } as never).then(({ body }) => body);
-    };
-    await work({ get } as unknown as AgentClient);
-  } finally {
-    await history.close();
-    await Deno.remove(stateDir, { recursive: true });
-  }
 }
 
 Deno.test("history: a server that does not exist is missing, and those that exist are named", async () => {

@@ -7,6 +7,7 @@ import { freePort } from "../../../sandbox/demo/ports.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { baton, type Printed, withAgent } from "./accepting_agent.ts";
 import { batonCommand } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /**
  * These commands have their own tests, because they need an AWS account or another environment, or run until they are
@@ -145,26 +146,24 @@ Deno.test("--json: what an operation did before it failed is in the document", (
     assert.deepEqual(results.map(({ afterMs: _, ...rest }) => rest), [{ about: "failover1", state: "failed", text }]);
   }));
 
-Deno.test("--json: init names the files that it has written", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const sandbox = await startSandbox(vipTopology());
-  try {
-    const args = ["init", "--yes", "--bucket", "votes-of-mine", "--json"];
-    const { status, out, err } = await spawned(args, sandbox.env("server1"), directory);
-    assert.equal(status, 0, err);
-    const { file, key, script } = JSON.parse(out);
-    assert.deepEqual([file, key], ["cluster.yaml", "baton.key"]);
-    assert.match(script, /^baton cloudformation --witness/);
-    assertFailure(await spawned(args, sandbox.env("server1"), directory), "the file exists");
-  } finally {
-    await sandbox.close();
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+Deno.test("--json: init names the files that it has written", () =>
+  inDirectory(async (directory) => {
+    const sandbox = await startSandbox(vipTopology());
+    try {
+      const args = ["init", "--yes", "--bucket", "votes-of-mine", "--json"];
+      const { status, out, err } = await spawned(args, sandbox.env("server1"), directory);
+      assert.equal(status, 0, err);
+      const { file, key, script } = JSON.parse(out);
+      assert.deepEqual([file, key], ["cluster.yaml", "baton.key"]);
+      assert.match(script, /^baton cloudformation --witness/);
+      assertFailure(await spawned(args, sandbox.env("server1"), directory), "the file exists");
+    } finally {
+      await sandbox.close();
+    }
+  }));
 
-Deno.test("--json: a mirror reports its state", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+Deno.test("--json: a mirror reports its state", () =>
+  inDirectory(async (directory) => {
     await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
     await Deno.writeTextFile(
       join(directory, "cluster.yaml"),
@@ -187,14 +186,10 @@ groups:
     const doing = ["mirror", "verify", "--server", "server1"];
     assertFailure(await spawned([...doing, "--json"], none, directory), "without --yes");
     assertFailure(await spawned([...doing, "--yes", "--json"], none, directory), "without DRBD");
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
-Deno.test("--json: an agent logs a line of JSON for each line of its journal", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+Deno.test("--json: an agent logs a line of JSON for each line of its journal", () =>
+  inDirectory(async (directory) => {
     const file = join(directory, "cluster.yaml");
     await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
     await Deno.writeTextFile(
@@ -221,7 +216,4 @@ groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"]
     assert.ok(lines.length > 3, text);
     for (const line of lines) assert.deepEqual([typeof line.time, typeof line.text], ["string", "string"], text);
     assertFailure(await spawned(["run", "-c", join(directory, "gone"), "--json"], {}, directory), "run");
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { OutputQueue } from "../../../core/cli/output_queue.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 
 const decode = (chunks: readonly Uint8Array[]) =>
   new TextDecoder().decode(Uint8Array.from(chunks.flatMap((chunk) => [...chunk])));
@@ -30,7 +32,7 @@ Deno.test("outlet: while the output is blocked the queue is bounded, and the num
     return bytes.length;
   }, 1_000);
   outlet.put("the first");
-  await new Promise((resolve) => setTimeout(resolve, 1));
+  await sleep(1);
   for (let line = 0; line < 100_000; line++) outlet.put("x".repeat(99));
   open();
   await outlet.written();
@@ -60,13 +62,13 @@ Deno.test("outlet: a full disk or a closed reader drops lines and counts them, w
   assert.match(decode(taken), /^\(3 .*dropped.*\)\nkept\n$/);
 });
 
-Deno.test("outlet: a process whose output is never read keeps running, whatever prints, and can still exit", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-outlet-" });
-  const program = join(dir, "program.ts");
-  const outlet = new URL("../../../core/cli/output_queue.ts", import.meta.url).href;
-  await Deno.writeTextFile(
-    program,
-    `import process from "node:process";
+Deno.test("outlet: a process whose output is never read keeps running, whatever prints, and can still exit", () =>
+  inDirectory(async (dir) => {
+    const program = join(dir, "program.ts");
+    const outlet = new URL("../../../core/cli/output_queue.ts", import.meta.url).href;
+    await Deno.writeTextFile(
+      program,
+      `import process from "node:process";
      import { makeOutputNonBlocking, outputWritten } from ${JSON.stringify(outlet)};
      makeOutputNonBlocking();
      for (let round = 0; round < 50; round++) {
@@ -79,8 +81,7 @@ Deno.test("outlet: a process whose output is never read keeps running, whatever 
      Deno.writeTextFileSync(${JSON.stringify(join(dir, "done"))}, "");
      await outputWritten();
      Deno.exit(3);`,
-  );
-  try {
+    );
     const process = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--no-check", "--quiet", program],
       cwd: fileURLToPath(new URL("../../..", import.meta.url)),
@@ -94,7 +95,4 @@ Deno.test("outlet: a process whose output is never read keeps running, whatever 
     await Promise.all([process.stdout.cancel(), process.stderr.cancel()]);
     assert.equal(code, 3);
     await Deno.stat(join(dir, "done"));
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));

@@ -11,6 +11,7 @@ import { simulate } from "../../../core/features/whatif/command.ts";
 import { status } from "../../../core/cli/status.ts";
 import { CODES } from "../../../core/explain/codes.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { examplePath, EXAMPLES, readExample } from "../../unit/config/examples.ts";
 import { tooWide } from "../../unit/cli/too_wide.ts";
 
@@ -40,9 +41,8 @@ async function printed(command: Command, args: string[]): Promise<string> {
 
 /** Runs `use` with each example, and with each changed one that is valid. */
 async function eachFile(use: (path: string) => Promise<void>): Promise<number> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   let count = 0;
-  try {
+  await inDirectory(async (dir) => {
     // The drop-ins of the examples are found beside the file.
     await Deno.symlink(examplePath("plugins"), join(dir, "plugins"));
     for (const name of EXAMPLES) {
@@ -54,9 +54,7 @@ async function eachFile(use: (path: string) => Promise<void>): Promise<number> {
         count += 1;
       }
     }
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
+  });
   return count;
 }
 

@@ -3,57 +3,57 @@ import assert from "node:assert/strict";
 import { readOptions } from "../../../core/cli/options.ts";
 import { collect } from "../../../core/features/report/sections.ts";
 import { tokenPath } from "../../../core/http/tokens.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 
-Deno.test("report: a warning about reaching the agent is printed once", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-report-" });
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => Response.json(statusOf()));
-  const { error } = console;
-  const warnings: string[] = [];
-  console.error = (text: string) => void warnings.push(text);
-  try {
-    const config = `${dir}/cluster.yaml`;
-    await Deno.writeTextFile(config, `servers: [\nstatus: 127.0.0.1:${server.addr.port}\nstate: ${dir}\n`);
-    await collect(readOptions("report", ["-c", config], { string: ["config"] }));
-    assert.equal(
-      warnings.filter((text) => text.includes("previous configuration")).length,
-      1,
-      warnings.join("\n"),
-    );
-  } finally {
-    console.error = error;
-    await server.shutdown();
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+Deno.test("report: a warning about reaching the agent is printed once", () =>
+  inDirectory(async (dir) => {
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => Response.json(statusOf()));
+    const { error } = console;
+    const warnings: string[] = [];
+    console.error = (text: string) => void warnings.push(text);
+    try {
+      const config = `${dir}/cluster.yaml`;
+      await Deno.writeTextFile(config, `servers: [\nstatus: 127.0.0.1:${server.addr.port}\nstate: ${dir}\n`);
+      await collect(readOptions("report", ["-c", config], { string: ["config"] }));
+      assert.equal(
+        warnings.filter((text) => text.includes("previous configuration")).length,
+        1,
+        warnings.join("\n"),
+      );
+    } finally {
+      console.error = error;
+      await server.shutdown();
+    }
+  }));
 
 /** Returns the report's sections, keyed by title, for an agent that responds with `answers`. */
-async function sectionsOf(answers: Readonly<Record<string, unknown>>): Promise<Map<string, string>> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-report-" });
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, ({ url }) => {
-    const answer = answers[new URL(url).pathname];
-    return answer === undefined
-      ? Response.json({ error: "there is no such request" }, { status: 404 })
-      : Response.json(answer);
-  });
-  try {
-    const config = `${dir}/cluster.yaml`;
-    await Deno.writeTextFile(
-      config,
-      `cluster: demo
+function sectionsOf(answers: Readonly<Record<string, unknown>>): Promise<Map<string, string>> {
+  return inDirectory(async (dir) => {
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, ({ url }) => {
+      const answer = answers[new URL(url).pathname];
+      return answer === undefined
+        ? Response.json({ error: "there is no such request" }, { status: 404 })
+        : Response.json(answer);
+    });
+    try {
+      const config = `${dir}/cluster.yaml`;
+      await Deno.writeTextFile(
+        config,
+        `cluster: demo
 state: ${dir}
 status: 127.0.0.1:${server.addr.port}
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 `,
-    );
-    await Deno.writeTextFile(tokenPath(dir), "t", { mode: 0o600 });
-    const { sections } = await collect(readOptions("report", ["-c", config], { string: ["config"] }));
-    return new Map(sections.map(({ title, text }) => [title, text]));
-  } finally {
-    await server.shutdown();
-    await Deno.remove(dir, { recursive: true });
-  }
+      );
+      await Deno.writeTextFile(tokenPath(dir), "t", { mode: 0o600 });
+      const { sections } = await collect(readOptions("report", ["-c", config], { string: ["config"] }));
+      return new Map(sections.map(({ title, text }) => [title, text]));
+    } finally {
+      await server.shutdown();
+    }
+  });
 }
 
 const RECORD = {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { sleep } from "../../kit/wait.ts";
 
 const SCRIPT = fileURLToPath(new URL("signal_listener.ts", import.meta.url));
 
@@ -19,7 +20,7 @@ async function outputAfter(before: string, signals: readonly Deno.Signal[]): Pro
       if (!text.startsWith("ready\n") || text !== "ready\n") continue;
       for (const signal of signals) {
         child.kill(signal);
-        await new Promise((resolve) => setTimeout(resolve, 100));
+        await sleep(100);
       }
     }
   })();

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { UsageError } from "../../../core/cli/command.ts";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/base/style.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { withoutMirror } from "../../unit/config/examples.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -16,16 +17,13 @@ async function simulate(args: string[], path = VIP) {
 }
 
 /** Runs `use` with a copy of the example configuration that has these replacements. */
-async function withFile(change: [string | RegExp, string][], use: (path: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+function withFile(change: [string | RegExp, string][], use: (path: string) => Promise<void>): Promise<void> {
+  return inDirectory(async (dir) => {
     const path = join(dir, "cluster.yaml");
     const text = withoutMirror(await Deno.readTextFile(VIP));
     await Deno.writeTextFile(path, change.reduce((text, [from, to]) => text.replace(from, to), text));
     await use(path);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
+  });
 }
 
 Deno.test("a crash that is survived exits with 0, and a link cut that causes split brain with 1", async () => {

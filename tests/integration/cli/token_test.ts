@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { main } from "../../../core/app/main.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { RecordingProxy } from "../base/proxied_env.ts";
 
 interface Bench {
@@ -13,30 +14,30 @@ interface Bench {
   authorizations: (string | null)[];
 }
 
-async function onAgent(work: (bench: Bench) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const authorizations: (string | null)[] = [];
-  const agent = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
-    authorizations.push(request.headers.get("Authorization"));
-    return Response.json({ accepted: true });
-  });
-  try {
-    const file = join(dir, "cluster.yaml");
-    await Deno.writeTextFile(
-      file,
-      `cluster: c
+function onAgent(work: (bench: Bench) => Promise<void>): Promise<void> {
+  return inDirectory(async (dir) => {
+    const authorizations: (string | null)[] = [];
+    const agent = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
+      authorizations.push(request.headers.get("Authorization"));
+      return Response.json({ accepted: true });
+    });
+    try {
+      const file = join(dir, "cluster.yaml");
+      await Deno.writeTextFile(
+        file,
+        `cluster: c
 state: state
 status: 127.0.0.1:${agent.addr.port}
 servers: { server1: { interconnect: "127.0.0.1:7710" } }
 groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 `,
-    );
-    await Deno.mkdir(join(dir, "state"));
-    await work({ file, token: await writeToken(join(dir, "state")), authorizations });
-  } finally {
-    await agent.shutdown();
-    await Deno.remove(dir, { recursive: true });
-  }
+      );
+      await Deno.mkdir(join(dir, "state"));
+      await work({ file, token: await writeToken(join(dir, "state")), authorizations });
+    } finally {
+      await agent.shutdown();
+    }
+  });
 }
 
 Deno.test("the operator's token goes to the agent and to no proxy, however the environment names one", () =>

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { RecordedCluster } from "../../unit/history/recorded.ts";
 
 const MONITORS = ["web1", "web2", "web3", "db1", "db2", "db3"];
@@ -58,8 +59,7 @@ Deno.test("history: a busy day of three groups and six monitors needs less than 
     "start all",
   );
   for (let number = 0; number < 24; number++) cluster.play(...hour(number));
-  const dir = await Deno.makeTempDir();
-  try {
+  await inDirectory((dir) => {
     for (const server of ["server1", "server2"]) {
       const directory = join(dir, server);
       Deno.mkdirSync(directory);
@@ -72,7 +72,5 @@ Deno.test("history: a busy day of three groups and six monitors needs less than 
       console.log(`figure: the history of ${server} after a day: ${records.length} records, ${kib} KiB`);
       assert.ok(kib <= MAX_KIB && bytes > 0, `${kib} KiB`);
     }
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
+  });
 });

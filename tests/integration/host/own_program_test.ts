@@ -2,20 +2,21 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { keepOwnProgram, ownProgram, releaseOwnProgram } from "../../../core/os/own_program.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** Runs a test with a directory that has a program, and a link to it like the kernel's /proc/self/exe. */
-async function withProgram(body: (directory: string, state: string, exe: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-own-" });
-  try {
-    const [program, exe, state] = [join(directory, "baton"), join(directory, "exe"), join(directory, "state")];
-    await Deno.writeTextFile(program, "#!/bin/sh\necho first\n", { mode: 0o755 });
-    await Deno.symlink(program, exe);
-    await Deno.mkdir(state);
-    await body(directory, state, exe);
-  } finally {
-    await releaseOwnProgram();
-    await Deno.remove(directory, { recursive: true });
-  }
+function withProgram(body: (directory: string, state: string, exe: string) => Promise<void>): Promise<void> {
+  return inDirectory(async (directory) => {
+    try {
+      const [program, exe, state] = [join(directory, "baton"), join(directory, "exe"), join(directory, "state")];
+      await Deno.writeTextFile(program, "#!/bin/sh\necho first\n", { mode: 0o755 });
+      await Deno.symlink(program, exe);
+      await Deno.mkdir(state);
+      await body(directory, state, exe);
+    } finally {
+      await releaseOwnProgram();
+    }
+  });
 }
 
 const run = async (program: string) =>

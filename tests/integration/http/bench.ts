@@ -1,5 +1,4 @@
 /** A fixture: the HTTP API in front of a fake agent that records requests, and clients that send raw HTTP. */
-import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
 import type { HttpLimits } from "../../../core/base/http_server.ts";
@@ -71,14 +70,5 @@ export async function onServer(
     for (const one of clients) one.close();
     await Promise.all(clients.map(({ closed }) => closed));
     await server.close();
-  }
-}
-
-/** Waits until `holds` is true, with a timeout that allows for a busy machine. */
-export async function until(what: string, holds: () => boolean): Promise<void> {
-  const endMs = performance.now() + 120_000;
-  while (!holds()) {
-    assert.ok(performance.now() < endMs, what);
-    await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }

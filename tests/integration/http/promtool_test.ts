@@ -1,6 +1,7 @@
 /** Validates the metrics and the example alerts with Prometheus' promtool. */
 import assert from "node:assert/strict";
 import { metrics } from "../../../core/http/metrics.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { lacks } from "../../kit/needs.ts";
 import { measuredView } from "../../unit/http/measured_view.ts";
 
@@ -14,15 +15,6 @@ async function promtool(cwd: string, args: string[], input = ""): Promise<{ stat
   await writer.close();
   const { code, stdout, stderr } = await process.output();
   return { status: code, text: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
-}
-
-async function inDirectory(work: (dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
-    await work(dir);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
 }
 
 function named(name: string, test: () => Promise<void>): void {

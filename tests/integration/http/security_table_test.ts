@@ -8,6 +8,7 @@ import type { Route } from "../../../core/http/route.ts";
 import { allRoutes } from "../../../core/http/routes.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { sampleOutage } from "../../unit/http/sample_outage.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
@@ -71,82 +72,81 @@ function bodyFor({ method, body = {} }: Route, kind: Kind): string | undefined {
   return JSON.stringify(Object.fromEntries(Object.keys(body).map((name) => [name, FIELDS[name]])));
 }
 
-Deno.test("the security table: every request of the API with every kind of credentials", async () => {
-  const stateDir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  // A client checks the certificate for the name that it sends in `Host`.
-  const { ca } = await certificates(stateDir, "localhost,DNS:evil.example");
-  await Deno.writeTextFile(hashesPath(stateDir), JSON.stringify({ view: hashOf(VIEW), operate: hashOf(OPERATE) }));
-  let done = 0;
-  const did = <Result>(result: Result) => () => {
-    done += 1;
-    return result;
-  };
-  const outcome = { generation: 1, digest: "d", reach: "live" as const, order: [], late: [], warnings: [] };
-  const agent = agentOf({
-    view: () => viewOf(),
-    operations: {
-      ...operationsOf(did(undefined)),
-      statuses: { read: did(Promise.resolve({ server: "server1", statuses: {}, missing: [] })) },
-    },
-    drills: {
-      begin: did(Promise.resolve({ carrier: "server1", to: "server2", isolationMs: null, shortened: false })),
-      end: did(undefined),
-    },
-    engineState: did({}),
-    history: {
-      read: did(Promise.resolve({ server: "server1", nowMs: 0, records: [], missing: [] })),
-      why: () => Promise.resolve({ whyReport: sampleOutage(), missing: [] }),
-    },
-    recoverMirror: did(Promise.resolve("done")),
-    apply: did(Promise.resolve(outcome)),
-    preflight: did(Promise.resolve({ own: null, peers: {}, readiness: [] })),
-  });
-  const at = { host: "127.0.0.1", port: 0 };
-  const https = {
-    at: { host: "localhost", port: 0 },
-    certificate: `${stateDir}/server.pem`,
-    key: `${stateDir}/server.key`,
-  };
-  const server = await serveStatus({
-    features: FEATURES,
-    at,
-    https,
-    agent,
-    token: OWN,
-    stateDir,
-    version: "1",
-    names: [],
-  });
-  let requestCount = 0;
-  const ask = (url: string, route: Route, kind: Kind) =>
-    new Promise<number>((resolve, reject) => {
-      // A new address for each request: too many wrong tokens would block one.
-      const localAddress = `127.1.${requestCount >> 8}.${requestCount++ & 255}`;
-      const options = { method: route.method, headers: KINDS[kind], ca, localAddress };
-      const request = directRequest(`${url}${route.path.replace("{group}", "failover1")}`, options, (response) => {
-        resolve(response.statusCode!);
-        response.destroy();
-      });
-      request.on("error", reject);
-      request.end(bodyFor(route, kind));
+Deno.test("the security table: every request of the API with every kind of credentials", () =>
+  inDirectory(async (stateDir) => {
+    // A client checks the certificate for the name that it sends in `Host`.
+    const { ca } = await certificates(stateDir, "localhost,DNS:evil.example");
+    await Deno.writeTextFile(hashesPath(stateDir), JSON.stringify({ view: hashOf(VIEW), operate: hashOf(OPERATE) }));
+    let done = 0;
+    const did = <Result>(result: Result) => () => {
+      done += 1;
+      return result;
+    };
+    const outcome = { generation: 1, digest: "d", reach: "live" as const, order: [], late: [], warnings: [] };
+    const agent = agentOf({
+      view: () => viewOf(),
+      operations: {
+        ...operationsOf(did(undefined)),
+        statuses: { read: did(Promise.resolve({ server: "server1", statuses: {}, missing: [] })) },
+      },
+      drills: {
+        begin: did(Promise.resolve({ carrier: "server1", to: "server2", isolationMs: null, shortened: false })),
+        end: did(undefined),
+      },
+      engineState: did({}),
+      history: {
+        read: did(Promise.resolve({ server: "server1", nowMs: 0, records: [], missing: [] })),
+        why: () => Promise.resolve({ whyReport: sampleOutage(), missing: [] }),
+      },
+      recoverMirror: did(Promise.resolve("done")),
+      apply: did(Promise.resolve(outcome)),
+      preflight: did(Promise.resolve({ own: null, peers: {}, readiness: [] })),
     });
-  try {
-    const kinds = Object.keys(KINDS) as Kind[];
-    let allowed = 0;
-    for (const scheme of ["http", "https"] as const) {
-      const url = scheme === "http" ? server.url : server.httpsUrl!;
-      for (const route of ROUTES) {
-        const answers = await Promise.all(kinds.map((kind) => ask(url, route, kind)));
-        // Only operations have a body.
-        const bodyless = route.method === "GET" ? [400, 413] : [];
-        const expected = EXPECTED[scheme][route.right].map((status) => bodyless.includes(status) ? 200 : status);
-        assert.deepEqual(answers, expected, `${scheme} ${route.method} ${route.path}: ${kinds.join(", ")}`);
-        if (route.right === "operate") allowed += expected.filter((status) => status === 200).length;
+    const at = { host: "127.0.0.1", port: 0 };
+    const https = {
+      at: { host: "localhost", port: 0 },
+      certificate: `${stateDir}/server.pem`,
+      key: `${stateDir}/server.key`,
+    };
+    const server = await serveStatus({
+      features: FEATURES,
+      at,
+      https,
+      agent,
+      token: OWN,
+      stateDir,
+      version: "1",
+      names: [],
+    });
+    let requestCount = 0;
+    const ask = (url: string, route: Route, kind: Kind) =>
+      new Promise<number>((resolve, reject) => {
+        // A new address for each request: too many wrong tokens would block one.
+        const localAddress = `127.1.${requestCount >> 8}.${requestCount++ & 255}`;
+        const options = { method: route.method, headers: KINDS[kind], ca, localAddress };
+        const request = directRequest(`${url}${route.path.replace("{group}", "failover1")}`, options, (response) => {
+          resolve(response.statusCode!);
+          response.destroy();
+        });
+        request.on("error", reject);
+        request.end(bodyFor(route, kind));
+      });
+    try {
+      const kinds = Object.keys(KINDS) as Kind[];
+      let allowed = 0;
+      for (const scheme of ["http", "https"] as const) {
+        const url = scheme === "http" ? server.url : server.httpsUrl!;
+        for (const route of ROUTES) {
+          const answers = await Promise.all(kinds.map((kind) => ask(url, route, kind)));
+          // Only operations have a body.
+          const bodyless = route.method === "GET" ? [400, 413] : [];
+          const expected = EXPECTED[scheme][route.right].map((status) => bodyless.includes(status) ? 200 : status);
+          assert.deepEqual(answers, expected, `${scheme} ${route.method} ${route.path}: ${kinds.join(", ")}`);
+          if (route.right === "operate") allowed += expected.filter((status) => status === 200).length;
+        }
       }
+      assert.equal(done, allowed, "nothing else reached the agent");
+    } finally {
+      await server.close();
     }
-    assert.equal(done, allowed, "nothing else reached the agent");
-  } finally {
-    await server.close();
-    await Deno.remove(stateDir, { recursive: true });
-  }
-});
+  }));

@@ -4,11 +4,13 @@ import { FEATURES } from "../../../core/features/registry.ts";
 import { MAX_BODY_BYTES } from "../../../core/http/exchange.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { agentOf } from "../../unit/http/endpoint.ts";
-import { AT, onServer, TOKEN, until } from "./bench.ts";
+import { AT, onServer, TOKEN } from "./bench.ts";
 import { RawClient } from "./raw_client.ts";
 
+const WAIT = { withinMs: 120_000 };
 const bearer = `Authorization: Bearer ${TOKEN}`;
 
 Deno.test("the server serves requests, reports its URL, and refuses an address in use", () =>
@@ -83,7 +85,7 @@ Deno.test("an uploaded configuration reaches the agent intact, even in pieces; a
     await polite.send(
       head(`Content-Length: ${body("ef").length}\r\nExpect: 100-continue\r\nConnection: close\r\n\r\n`),
     );
-    await until("it is told to go on", () => polite.text.startsWith("HTTP/1.1 100 "));
+    await until("it is told to go on", () => polite.text.startsWith("HTTP/1.1 100 "), WAIT);
     await polite.send(body("ef"));
     await polite.closed;
     assert.match(polite.text, /HTTP\/1\.1 200 /);
@@ -115,7 +117,7 @@ Deno.test("consecutive requests on one connection work with and without a body, 
     for (const [index, [head, body]] of requests.entries()) {
       await one.send(`${head.includes("\r\n") ? head : `${head} HTTP/1.1\r\nHost: localhost`}\r\n\r\n${body}`);
       const answers = () => one.text.split("HTTP/1.1 200 OK").length - 1;
-      await until(`answer ${index + 1}: ${one.text}`, () => one.over || answers() === index + 1);
+      await until(`answer ${index + 1}: ${one.text}`, () => one.over || answers() === index + 1, WAIT);
       assert.equal(answers(), index + 1, one.text);
     }
     const lengths = one.text.match(/^content-length: .*(?=\r$)/gim)!.map((line) => Number(line.split(" ")[1]));
@@ -183,7 +185,7 @@ Deno.test("a client that does not finish its request is cut off, and so is one t
     clearInterval(drip);
     assert.match(idle.text, /^HTTP\/1\.1 200 /);
     // The response is larger than the socket buffers, so the rest never arrives.
-    await new Promise((resolve) => setTimeout(resolve, 3_000));
+    await sleep(3_000);
     let bytes = 0;
     const buffer = new Uint8Array(1024 * 1024);
     try {
@@ -228,9 +230,9 @@ Deno.test("an operator's pending request keeps its connection slot while others 
       `POST /api/v1/operations/preflight HTTP/1.1\r\nHost: localhost\r\n${bearer}\r\nConnection: close\r\n\r\n`,
     );
     for (let index = 0; index < 40; index++) clients.push(await RawClient.open(server.url));
-    await until("they make room", () => clients.filter(({ over }) => !over).length < 4);
+    await until("they make room", () => clients.filter(({ over }) => !over).length < 4, WAIT);
     // Longer than the timeout for an unread response.
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await sleep(300);
     assert.equal(operator.over, false);
     done();
     await operator.closed;
@@ -248,7 +250,7 @@ Deno.test("a client that never finishes its request does not keep the server fro
     await one.send(
       "POST /api/v1/operations/apply HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n" + `${bearer}\r\n\r\n`,
     );
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     const startedMs = performance.now();
     await server.close();
     assert.ok(performance.now() - startedMs < 5_000);
@@ -281,7 +283,7 @@ Deno.test("thousands of concurrent requests starve no other work in this process
     await Promise.all(
       clients.map((one) => one.send("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(500))),
     );
-    await until("all are answered", () => clients.every(({ text }) => text.split("HTTP/1.1 200").length === 501));
+    await until("all are answered", () => clients.every(({ text }) => text.split("HTTP/1.1 200").length === 501), WAIT);
   } finally {
     over = true;
     for (const one of clients) one.close();

@@ -8,33 +8,26 @@ import { LINE_BYTES, LINES } from "../../../core/os/switch_lines.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { activatingFor } from "../../../core/os/programs.ts";
 import { Fault } from "../../../core/base/fault.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { stops } from "./plan.ts";
-import { until } from "./until.ts";
 import { lacks } from "../../kit/needs.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { assertNoticesStall } from "../conformance/overdue_abort.ts";
+
+const WAIT = { withinMs: 60_000 };
 
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
 const exists = (path: string) => Deno.stat(path).then(() => true, () => false);
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 /** A zombie does not count as running. */
 const running = async (pid: number) =>
   /^State:\s+[^Z\s]/m.test(await Deno.readTextFile(`/proc/${pid}/status`).catch(() => ""));
 
 /** The switch does not keep the event loop going by itself. */
 async function ended(guard: DeadMansSwitch): Promise<void> {
-  await until(async () => await running(guard.pid) ? undefined : true);
+  await until("the switch exits", async () => !await running(guard.pid), WAIT);
   // A switch does not keep the event loop alive, so a timer has to.
   const keepAlive = setTimeout(() => {}, 20_000);
   await guard.ended.finally(() => clearTimeout(keepAlive));
-}
-
-async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-guard-" });
-  try {
-    await body(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
 }
 
 /** Starts a real agent process; resolves once its switch is armed. */
@@ -62,7 +55,7 @@ async function startAgent(commands: string[][], timeoutMs = 1_000, aliveMs = 0) 
 }
 
 Deno.test("kill -9 of an agent's whole process group: the commands run in sequence, with their arguments unchanged", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const log = join(directory, "log");
     const note = (...words: string[]) => ["sh", "-c", 'printf "<%s>" "$@" >>"$0"', log, ...words];
     const vip = join(directory, "a 'vip' \"$x\" *");
@@ -75,31 +68,31 @@ Deno.test("kill -9 of an agent's whole process group: the commands run in sequen
     ]);
     assert.ok(await exists(vip));
     await killAgent();
-    await until(async () => await running(guard) ? undefined : true);
+    await until("the switch exits", async () => !await running(guard), WAIT);
     assert.equal(await Deno.readTextFile(log), "<one><2><><a b><$(x)><two\nlines\n><\\n><>");
     assert.ok(!await exists(vip));
   });
 });
 
 Deno.test("a command that hangs or does not exist does not keep the next from running", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const { guard, killAgent } = await startAgent([["sleep", "60"], ["/nowhere/prog"], ["false"], ["touch", flag]]);
     await killAgent();
-    await until(async () => await exists(flag) || undefined);
-    await until(async () => await running(guard) ? undefined : true);
+    await until("the stop runs", () => exists(flag), WAIT);
+    await until("the switch exits", async () => !await running(guard), WAIT);
   });
 });
 
 Deno.test("a start program does not run if the agent dies before the switch knows of it", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const agent = fileURLToPath(new URL("./dying_agent.ts", import.meta.url));
     const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["run", "-A", "--no-lock", agent, flag] })
       .output();
     const program = Number(new TextDecoder().decode(stdout));
     assert.ok(program > 0);
-    await until(async () => await running(program) ? undefined : true);
+    await until("the program exits", async () => !await running(program), WAIT);
     assert.ok(!await exists(flag));
   });
 });
@@ -107,16 +100,16 @@ Deno.test("a start program does not run if the agent dies before the switch know
 Deno.test("a switch accepts a deadline that has passed before its line is written", async () => {
   const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)));
   guard.alive(Number.MIN_VALUE);
-  await until(() => Promise.race([guard.fired, sleep(10)]));
+  await until("the switch fires", () => Promise.race([guard.fired, sleep(10)]), WAIT);
   await guard.disarm();
 });
 
 Deno.test("a start program stays held when the switch is due to fire", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["sleep", "60"]], 60_000)));
     guard.alive(1);
-    await until(() => Promise.race([guard.fired, sleep(10)]));
+    await until("the switch fires", () => Promise.race([guard.fired, sleep(10)]), WAIT);
     const start = activatingFor(undefined, () => exec(["touch", flag], { signal: AbortSignal.timeout(200) }));
     await assert.rejects(start, { name: "TimeoutError" });
     assert.ok(!await exists(flag));
@@ -125,7 +118,7 @@ Deno.test("a start program stays held when the switch is due to fire", async () 
 });
 
 Deno.test("a start program never runs if an overdue step aborts its start", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)));
     await assertNoticesStall((signal) => activatingFor(undefined, () => exec(["touch", flag], { signal })))
@@ -149,11 +142,11 @@ Deno.test("a start program that waited for the switch gets its own input, and no
 });
 
 Deno.test("signals to the switch neither fire it nor kill it", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000)));
     for (const name of ["SIGTERM", "SIGHUP", "SIGINT"] as const) Deno.kill(guard.pid, name);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     assert.ok(await running(guard.pid));
     assert.ok(!await exists(flag));
     await guard.disarm();
@@ -161,7 +154,7 @@ Deno.test("signals to the switch neither fire it nor kill it", async () => {
 });
 
 Deno.test("a disarmed switch has run nothing and leaves no process", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000)));
     const own = (await Deno.readTextFile(`/proc/${guard.pid}/stat`)).split(") ").at(-1)!.split(" ");
@@ -175,14 +168,14 @@ Deno.test("a disarmed switch has run nothing and leaves no process", async () =>
 });
 
 Deno.test("disarming a switch that has fired also ends the stop command that it runs", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const file = join(directory, "pid");
     const guard = await startDeadMansSwitch(
       shellSwitchProgram(stops([["sh", "-c", 'echo $$ >"$0"; exec sleep 60', file]], 60_000)),
     );
     guard.alive(1);
     const pid = async () => Number(await Deno.readTextFile(file).catch(() => ""));
-    for (let polls = 0; await pid() === 0 && polls < 2_000; polls++) await sleep(25);
+    await until("the process starts", pid, { withinMs: 50_000 });
     assert.ok(await running(await pid()));
     await guard.disarm();
     assert.ok(!await running(await pid()));
@@ -209,7 +202,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
     name: `${shell}: a switch fires when no keep-alive arrives in time, and not before`,
     ignore,
     fn: () =>
-      withDirectory(async (directory) => {
+      inDirectory(async (directory) => {
         const flag = join(directory, "flag");
         const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000), shell));
         // Before its first keep-alive, it waits only for the pipe to close.
@@ -234,7 +227,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
     name: `${shell}: a switch kills the programs that run, and no others, before it runs its commands`,
     ignore,
     fn: () =>
-      withDirectory(async (directory) => {
+      inDirectory(async (directory) => {
         const [flag, pid, go] = ["flag", "pid", "go"].map((name) => join(directory, name)) as [string, string, string];
         const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000), shell));
         guard.alive(30_000);
@@ -245,7 +238,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
         // And one that is still running. Its children must not get to finish.
         const script = exec(["sh", "-c", 'sleep 30 & echo $! >"$0.new"; mv "$0.new" "$0"; wait', pid], { signal });
         const spared = exec(["sh", "-c", 'until [ -e "$0" ]; do sleep 0.05; done', go], { signal, spared: true });
-        const child = await until(async () => Number(await Deno.readTextFile(pid).catch(() => "")) || undefined);
+        const child = await until("the child starts", async () =>
+          Number(await Deno.readTextFile(pid).catch(() => "")), WAIT);
         assert.ok(await running(child));
         guard.alive(50);
         assert.equal((await script).status, 137);
@@ -264,7 +258,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
     name: `${shell}: a switch that expects keep-alives is disarmed like any other`,
     ignore,
     fn: () =>
-      withDirectory(async (directory) => {
+      inDirectory(async (directory) => {
         const flag = join(directory, "flag");
         const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000), shell));
         guard.alive(10_000);
@@ -276,21 +270,21 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
 }
 
 Deno.test("SIGSTOP of an agent: the commands run although the agent is not dead", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const { pid, guard, killAgent } = await startAgent([["touch", flag]], 1_000, 1_200);
     await sleep(1_800);
     assert.ok(!await exists(flag), "an agent that runs keeps it off");
     Deno.kill(pid, "SIGSTOP");
-    await until(async () => await exists(flag) || undefined);
-    await until(async () => await running(guard) ? undefined : true);
+    await until("the stop runs", () => exists(flag), WAIT);
+    await until("the switch exits", async () => !await running(guard), WAIT);
     assert.ok(await running(pid));
     await killAgent();
   });
 });
 
 Deno.test("a plan's length is counted in bytes, and a truncated plan runs nothing", () =>
-  withDirectory(async (directory) => {
+  inDirectory(async (directory) => {
     const flag = join(directory, "größe");
     const { command: [program, ...args], env, plan } = shellSwitchProgram(stops([["touch", flag]], 10_000));
     for (const text of [plan.slice(0, -1), plan]) {
@@ -334,7 +328,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
 }
 
 Deno.test("a switch that starts after the agent has given up on it runs nothing", async () => {
-  await withDirectory(async (directory) => {
+  await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const program = shellSwitchProgram(stops([["touch", flag]], 1_000), "/bin/sh");
     // This switch never confirms that it is armed, but keeps running.

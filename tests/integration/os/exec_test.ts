@@ -5,8 +5,10 @@ import { exec, MAX_OUTPUT_BYTES } from "../../../core/os/exec.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { Fault } from "../../../core/base/fault.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { createBench } from "../conformance/bench.ts";
-import { until } from "./until.ts";
+
+const WAIT = { withinMs: 60_000 };
 
 const LEAVER = fileURLToPath(new URL("./exec_agent.ts", import.meta.url));
 const signal = new AbortController().signal;
@@ -42,11 +44,13 @@ Deno.test("exec kills all descendants when the signal aborts", async () => {
   const running = exec(["sh", "-c", 'sleep 60 & echo $! >"$0"; trap "" TERM; sleep 60', file], {
     signal: controller.signal,
   });
-  const pid = Number(await until(async () => (await Deno.readTextFile(file).catch(() => "")).trim() || undefined));
+  const pid = Number(
+    await until("the child starts", async () => (await Deno.readTextFile(file).catch(() => "")).trim(), WAIT),
+  );
   assert.ok(alive(pid));
   controller.abort(new DOMException("over", "AbortError"));
   await assert.rejects(running, /over/);
-  await until(() => Promise.resolve(alive(pid) ? undefined : true));
+  await until("the child exits", () => !alive(pid), WAIT);
 });
 
 Deno.test("exec reports the signal that ended a program as 128 + its number", async () => {
@@ -105,11 +109,11 @@ Deno.test("a daemon that a program leaves behind can write for as long as it liv
   assert.match(stdout, /^started\n/);
   assert.equal(status, 0);
   // A process shows no environment while it is in exec.
-  await until(() => Promise.resolve(readers().length > 0 || undefined));
+  await until("a reader starts", () => readers().length > 0, WAIT);
   await Deno.writeTextFile(`${file}.go`, "");
-  await until(async () => await Deno.stat(file).then(() => true, () => undefined));
+  await until("the file is written", () => Deno.stat(file).then(() => true, () => false), WAIT);
   // The process that drains the daemon's output exits with it.
-  await until(() => Promise.resolve(readers().length === 0 || undefined));
+  await until("the readers exit", () => readers().length === 0, WAIT);
 });
 
 Deno.test("a daemon can still write if the agent that started it is killed", async () => {
@@ -125,7 +129,7 @@ Deno.test("a daemon can still write if the agent that started it is killed", asy
   assert.match(new TextDecoder().decode((await reader.read()).value), /^started/);
   agent.kill("SIGKILL");
   await Promise.all([agent.status, reader.cancel()]);
-  await until(async () => await Deno.stat(file).then(() => true, () => undefined));
+  await until("the file is written", () => Deno.stat(file).then(() => true, () => false), WAIT);
 });
 
 Deno.test("a daemon can still write if its start program is aborted, as on a timeout", async () => {
@@ -135,11 +139,11 @@ Deno.test("a daemon can still write if its start program is aborted, as on a tim
   // A daemon has left its parent's session, so it is not killed with the parent.
   const command = ["sh", "-c", 'setsid sh -c "$1" "$0" & sleep 60', file, `touch "$0.begun"; ${DAEMON}`] as const;
   const running = exec(command, { signal: late.signal });
-  await until(async () => await Deno.stat(`${file}.begun`).then(() => true, () => undefined));
+  await until("the program starts", () => Deno.stat(`${file}.begun`).then(() => true, () => false), WAIT);
   late.abort(new Error("it takes too long"));
   await assert.rejects(running, /it takes too long/);
-  await until(async () => await Deno.stat(file).then(() => true, () => undefined));
-  await until(() => Promise.resolve(readers().length === 0 || undefined));
+  await until("the file is written", () => Deno.stat(file).then(() => true, () => false), WAIT);
+  await until("the readers exit", () => readers().length === 0, WAIT);
 });
 
 Deno.test("the last lines of a program are known, however much it wrote", async () => {
@@ -167,7 +171,7 @@ Deno.test({
   fn: async () => {
     const stop = new AbortController();
     const running = exec(["sleep", "30"], { signal: stop.signal });
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     stop.abort(new Error("no longer wanted"));
     // Block for longer than exec waits for a killed program, so that its exit and that timeout come in the same turn.
     for (const untilMs = performance.now() + 1_300; performance.now() < untilMs;);

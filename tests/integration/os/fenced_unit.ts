@@ -6,10 +6,9 @@ import { resumeUnits, UnitFence } from "../../../core/os/linux/unit_fence.ts";
 import { kernelHas, targetsOf } from "../../../core/os/linux/unit_reach.ts";
 import { removeIfThere } from "../../../core/os/machine_files.ts";
 import { lacks } from "../../kit/needs.ts";
-import { until } from "./until.ts";
+import { until } from "../../kit/wait.ts";
 
 export const DROP_INS = "DropInPaths=/x/zz-baton-start.conf /x/zz-baton-package.conf /x/zz-baton-restart.conf";
-export const eventually = (holds: () => boolean) => until(() => Promise.resolve(holds() || undefined));
 
 /** A cgroup of its own with a program that echoes its input. `properties` override those of a plain running unit. */
 async function service(properties: string, program: string) {
@@ -44,14 +43,17 @@ async function service(properties: string, program: string) {
     /** Sends the last request. */
     ask: () => new Response("commit").body!.pipeTo(main.stdin),
     answer: () => new Response(main.stdout).text(),
-    secured: () => eventually(() => Deno.readTextFileSync(`${cgroup}/cgroup.procs`) === ""),
+    secured: () =>
+      until("the cgroup has no process of its own", () => Deno.readTextFileSync(`${cgroup}/cgroup.procs`) === "", {
+        withinMs: 60_000,
+      }),
     async [Symbol.asyncDispose]() {
       fence.stopped();
       freezer.kill(cgroup);
       for (const child of children) {
         await Promise.allSettled([child.status, child.stdin.close(), child.stdout.cancel()]);
       }
-      await eventually(() => !freezer.isPopulated(cgroup));
+      await until("the cgroup is empty", () => !freezer.isPopulated(cgroup), { withinMs: 60_000 });
       resumeUnits(targetsOf(family));
       for (const path of [`${cgroup}/own`, cgroup, fence.file, `${fence.file}.json`]) await removeIfThere(path);
       await Deno.remove(directory, { recursive: true });

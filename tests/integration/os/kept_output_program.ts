@@ -2,7 +2,7 @@
 // takes a pipe that is not the program's.
 import assert from "node:assert/strict";
 import { ProgramPipes } from "../../../core/os/kept_output.ts";
-import { until } from "./until.ts";
+import { until } from "../../kit/wait.ts";
 
 const libc = Deno.dlopen("libc.so.6", { pipe2: { parameters: ["buffer", "i32"], result: "i32" } }).symbols;
 const O_CLOEXEC = 0o2000000;
@@ -39,9 +39,9 @@ if (isReused) {
   unrelated.push(...Array.from({ length: 4 }, unrelatedPipe));
 }
 assert.ok(await handedOver);
-await until(() => {
+await until("the readers hold the pipes", () => {
   const files = filesOfReaders();
   assert.deepEqual(files.filter((file) => unrelated.includes(file)), []);
-  return Promise.resolve(own.every((pipe) => files.includes(pipe)) || undefined);
-});
+  return own.every((pipe) => files.includes(pipe));
+}, { withinMs: 60_000 });
 Deno.exit();

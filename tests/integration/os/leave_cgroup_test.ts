@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type CgroupParts, leaveCgroup, unitOf } from "../../../core/os/linux/leave_cgroup.ts";
-import { until } from "./until.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { lacks } from "../../kit/needs.ts";
+import { until } from "../../kit/wait.ts";
 import { masked } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -19,12 +20,11 @@ interface Machine {
   procs(cgroup: string): Promise<string>;
 }
 
-async function withMachine(
+function withMachine(
   { mount = "cgroup2", root = "/", own = "/system.slice/baton.service" },
   body: (machine: Machine) => Promise<void>,
 ): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-cgroup-" });
-  try {
+  return inDirectory(async (directory) => {
     const proc = join(directory, "proc");
     const tree = join(directory, "cgroup");
     const rows = mount === "cgroup2" ? `0::${own}\n` : `12:memory:/elsewhere\n1:name=systemd:${own}\n`;
@@ -47,9 +47,7 @@ async function withMachine(
       parts: { uid: 0, proc, systemd: join(directory, "no-systemd") },
       procs: (cgroup) => Deno.readTextFile(join(tree, cgroup, "cgroup.procs")),
     });
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 /** Simulates the kernel: a process that is written into `cgroup.procs` moves to that cgroup. */
@@ -173,35 +171,37 @@ Deno.test({
   ignore: Deno.build.os !== "linux" || lacks(REAL, "root and a cgroup2 that it may write", tree !== undefined),
   fn: async () => {
     const cgroup = join(tree!, `baton-test-${crypto.randomUUID()}`);
-    const directory = await Deno.makeTempDir({ prefix: "baton-cgroup-" });
-    const flag = join(directory, "flag");
-    await Deno.mkdir(cgroup);
-    try {
-      // Like a service manager, move the process into the cgroup before it becomes the agent.
-      const agent = new Deno.Command("sh", {
-        args: [
-          "-c",
-          'echo $$ >"$1/cgroup.procs" && shift && exec "$@"',
-          "service",
-          cgroup,
-          ...[Deno.execPath(), "run", "-A", "--no-lock", AGENT, JSON.stringify([["touch", flag]])],
-        ],
-        stdin: "null",
-        stdout: "piped",
-        stderr: "inherit",
-      }).spawn();
-      const reader = agent.stdout.getReader();
-      const { value } = await reader.read();
-      const [guard = 0, service = 0] = new TextDecoder().decode(value).trim().split(" ").map(Number);
-      const inside = (await Deno.readTextFile(join(cgroup, "cgroup.procs"))).split("\n").map(Number);
-      assert.ok(inside.includes(agent.pid) && inside.includes(service) && !inside.includes(guard), inside.join());
-      await Deno.writeTextFile(join(cgroup, "cgroup.kill"), "1");
-      await agent.status;
-      await until(async () => await Deno.stat(flag).then(() => true, () => undefined));
-      await reader.cancel();
-    } finally {
-      await until(() => Deno.remove(cgroup).then(() => true, () => undefined));
-      await Deno.remove(directory, { recursive: true });
-    }
+    await inDirectory(async (directory) => {
+      const flag = join(directory, "flag");
+      await Deno.mkdir(cgroup);
+      try {
+        // Like a service manager, move the process into the cgroup before it becomes the agent.
+        const agent = new Deno.Command("sh", {
+          args: [
+            "-c",
+            'echo $$ >"$1/cgroup.procs" && shift && exec "$@"',
+            "service",
+            cgroup,
+            ...[Deno.execPath(), "run", "-A", "--no-lock", AGENT, JSON.stringify([["touch", flag]])],
+          ],
+          stdin: "null",
+          stdout: "piped",
+          stderr: "inherit",
+        }).spawn();
+        const reader = agent.stdout.getReader();
+        const { value } = await reader.read();
+        const [guard = 0, service = 0] = new TextDecoder().decode(value).trim().split(" ").map(Number);
+        const inside = (await Deno.readTextFile(join(cgroup, "cgroup.procs"))).split("\n").map(Number);
+        assert.ok(inside.includes(agent.pid) && inside.includes(service) && !inside.includes(guard), inside.join());
+        await Deno.writeTextFile(join(cgroup, "cgroup.kill"), "1");
+        await agent.status;
+        await until("the stop runs", () => Deno.stat(flag).then(() => true, () => false), { withinMs: 60_000 });
+        await reader.cancel();
+      } finally {
+        await until("the cgroup is removed", () => Deno.remove(cgroup).then(() => true, () => false), {
+          withinMs: 60_000,
+        });
+      }
+    });
   },
 });

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
 import { MARK_VARIABLE } from "../../../core/os/marked_processes.ts";
-import { until } from "./until.ts";
+import { until } from "../../kit/wait.ts";
 
 /** Each kind detaches from its parent in a different way. */
 const KINDS = ["child", "daemon", "bare child", "child of a daemon", "escaped"] as const;
@@ -31,7 +31,11 @@ export async function startLeftovers(directory: string, mark: string): Promise<M
   for (const kind of KINDS) {
     pids.set(
       kind,
-      await until(async () => Number(await Deno.readTextFile(join(directory, kind)).catch(() => "")) || undefined),
+      await until(
+        "the process starts",
+        async () => Number(await Deno.readTextFile(join(directory, kind)).catch(() => "")),
+        { withinMs: 60_000 },
+      ),
     );
   }
   return pids;
@@ -56,5 +60,5 @@ export async function endLeftovers(pids: ReadonlyMap<string, number>): Promise<v
       // It is already dead, as it should be.
     }
   }
-  await until(async () => (await running(pids)).length === 0 ? true : undefined);
+  await until("the processes exit", async () => (await running(pids)).length === 0, { withinMs: 60_000 });
 }

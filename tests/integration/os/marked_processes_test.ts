@@ -3,24 +3,25 @@ import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { shellSwitchProgram, type SwitchShell } from "../../../core/os/switch_script.ts";
 import { belonging, killMarked, marked, type ProcessRow } from "../../../core/os/marked_processes.ts";
+import { inDirectory } from "../../kit/directory.ts";
+import { until } from "../../kit/wait.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { stops } from "./plan.ts";
 import { endLeftovers, running, startLeftovers } from "./leftover_processes.ts";
-import { until } from "./until.ts";
 
 const markOf = () => `:${crypto.randomUUID()}:`;
 
-async function withLeftovers(work: (pids: Map<string, number>, mark: string, directory: string) => Promise<void>) {
-  const directory = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
-  const mark = markOf();
-  let pids = new Map<string, number>();
-  try {
-    pids = await startLeftovers(directory, mark);
-    await work(pids, mark, directory);
-  } finally {
-    await endLeftovers(pids);
-    await Deno.remove(directory, { recursive: true });
-  }
+function withLeftovers(work: (pids: Map<string, number>, mark: string, directory: string) => Promise<void>) {
+  return inDirectory(async (directory) => {
+    const mark = markOf();
+    let pids = new Map<string, number>();
+    try {
+      pids = await startLeftovers(directory, mark);
+      await work(pids, mark, directory);
+    } finally {
+      await endLeftovers(pids);
+    }
+  });
 }
 
 Deno.test("marked: a process is killed even in its own group or session or without environment, unless it combines all three", () =>
@@ -47,46 +48,37 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchS
     withLeftovers(async (pids, mark) => {
       const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000, { mark }), shell));
       guard.alive(1);
-      await until(async () => (await running(pids)).length === 1 ? true : undefined);
+      await until("one process is left", async () => (await running(pids)).length === 1, { withinMs: 60_000 });
       await guard.disarm();
       assert.deepEqual(await running(pids), ["escaped"]);
     }));
 }
 
-Deno.test("marked: the switch marks its own stop commands, so the processes that they leave are killed too", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
-  const pidFile = `${directory}/pid`;
-  try {
+Deno.test("marked: the switch marks its own stop commands, so the processes that they leave are killed too", () =>
+  inDirectory(async (directory) => {
+    const pidFile = `${directory}/pid`;
     const hanging = ["sh", "-c", 'setsid sh -c \'echo $$ >"$0"; exec sleep 30\' "$0" & sleep 30', pidFile] as const;
     const guard = await startDeadMansSwitch(shellSwitchProgram(stops([hanging], 300, { mark: markOf() })));
     guard.alive(1);
-    await until(async () => await exists(`/proc/${guard.pid}`) ? undefined : true);
+    await until("the switch exits", async () => !await exists(`/proc/${guard.pid}`), { withinMs: 60_000 });
     const pids = new Map([["daemon", Number(await Deno.readTextFile(pidFile))]]);
     assert.deepEqual(await running(pids), []);
     await guard.disarm();
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
-Deno.test("marked: a process that can't be killed in time is named", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-proc-" });
-  try {
+Deno.test("marked: a process that can't be killed in time is named", () =>
+  inDirectory(async (directory) => {
     // A fake /proc with a process that no signal can kill, because its PID is out of range.
     await Deno.mkdir(`${directory}/99999999`);
     await Deno.writeTextFile(`${directory}/99999999/stat`, "99999999 (nfs) (hang) D 1 99999999 99999999 0 -1");
     await Deno.writeTextFile(`${directory}/99999999/environ`, "A=B\0BATON_MARK=:m:\0");
     const left = await killMarked(":m:", AbortSignal.timeout(50), directory);
     assert.deepEqual(left, ["nfs) (hang (process 99999999)"]);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
-Deno.test("marked: a process is found even while it is in exec and briefly shows no environment", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-proc-" });
-  const [stat, environ] = [`${directory}/99999999/stat`, `${directory}/99999999/environ`];
-  try {
+Deno.test("marked: a process is found even while it is in exec and briefly shows no environment", () =>
+  inDirectory(async (directory) => {
+    const [stat, environ] = [`${directory}/99999999/stat`, `${directory}/99999999/environ`];
     await Deno.mkdir(`${directory}/99999999`);
     await Deno.writeTextFile(stat, `99999999 (daemon) R 1 99999999 99999999${" 0".repeat(46)}`);
     // The first read gets this pipe, which is empty. The next one gets a file.
@@ -97,10 +89,7 @@ Deno.test("marked: a process is found even while it is in exec and briefly shows
     await Deno.writeTextFile(environ, "BATON_MARK=:m:\0");
     pipe.close();
     assert.deepEqual(await found, ["daemon (process 99999999)"]);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 const row = (pid: number, parent: number, session: number, marked = false): ProcessRow => ({
   pid,

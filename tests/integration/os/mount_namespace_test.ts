@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { lacks } from "../../kit/needs.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
@@ -17,15 +18,6 @@ async function runInNamespace(directory: string, command: readonly string[], ms:
   return await exec(["unshare", "-m", "sh", "-c", IN_MOUNT_NAMESPACE, directory, ...command], {
     signal: AbortSignal.timeout(ms),
   });
-}
-
-async function inDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-mounts-" });
-  try {
-    return await work(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
 }
 
 async function canUnshare(): Promise<boolean> {

@@ -10,6 +10,7 @@ import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import monitor from "../../../plugins/filesystem/monitor.ts";
 import { mountMute } from "./mute_file_system.ts";
 import resource, { type FilesystemOptions } from "../../../plugins/filesystem/resource.ts";
+import { until } from "../../kit/wait.ts";
 
 const [directory = ""] = Deno.args;
 const signal = AbortSignal.timeout(60_000);
@@ -183,7 +184,7 @@ for (const command of (await resource.stopPlan!(context(mute))).kill!) await con
 await end();
 await deactivate(mute, "emergency-stop");
 observed.muteGone = [await isMounted(mute.path), await asking()];
-while ((await unsure()).length > 0) await new Promise((resolve) => setTimeout(resolve, 20));
+await until("no mount is in doubt", async () => (await unsure()).length === 0);
 
 // The table of mounts has no symbolic links, so the file system would not be found again.
 await Deno.symlink("bound", join(directory, "link"));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { linuxPowerSteps, type SysRqPaths } from "../../../core/os/linux/power.ts";
 import { type PowerStep, runPowerSteps } from "../../../core/os/power.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
 interface Machine {
@@ -14,20 +15,19 @@ interface Machine {
 }
 
 /** Runs a test with a fake machine that records power actions instead of executing them. */
-async function withMachine(work: (machine: Machine) => Promise<void>, inContainer = false) {
-  const directory = await Deno.makeTempDir({ prefix: "baton-power-" });
-  const startedMs = Date.now();
-  const [trigger, own, first, log] = ["trigger", "own", "first", "log"].map((name) => join(directory, name)) as [
-    string,
-    string,
-    string,
-    string,
-  ];
-  await Deno.writeTextFile(trigger, "");
-  await Deno.writeTextFile(log, "");
-  await Deno.symlink("net:[1]", first);
-  await Deno.symlink(inContainer ? "net:[2]" : "net:[1]", own);
-  try {
+function withMachine(work: (machine: Machine) => Promise<void>, inContainer = false) {
+  return inDirectory(async (directory) => {
+    const startedMs = Date.now();
+    const [trigger, own, first, log] = ["trigger", "own", "first", "log"].map((name) => join(directory, name)) as [
+      string,
+      string,
+      string,
+      string,
+    ];
+    await Deno.writeTextFile(trigger, "");
+    await Deno.writeTextFile(log, "");
+    await Deno.symlink("net:[1]", first);
+    await Deno.symlink(inContainer ? "net:[2]" : "net:[1]", own);
     await work({
       door: { trigger, own, first },
       program: (text) => ["sh", "-c", `echo "${text.split(";")[0]} $(date +%s%3N)" >>"$0"; ${text}`, log],
@@ -38,9 +38,7 @@ async function withMachine(work: (machine: Machine) => Promise<void>, inContaine
         }),
       triggered: () => Deno.readTextFile(trigger),
     });
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 /**

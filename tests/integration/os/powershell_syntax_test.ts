@@ -10,6 +10,7 @@ import { manualStartCommand, noRecoveryCommand } from "../../../core/base/window
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import * as volumeScripts from "../../../core/os/windows/volume_scripts.ts";
 import { BATON } from "../../kit/baton.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
 import { pages, ROOT } from "../../unit/docs_pages.ts";
 
@@ -73,41 +74,41 @@ Deno.test(parses, { ignore: lacks(parses, "PowerShell", hasShell) }, async () =>
 const boots = "powershell: the user data writes the file and reports success, or the reason of a failure or a hang";
 Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
   for (const [status, hangs] of [[0, false], [2, false], [0, true]] as const) {
-    const directory = await Deno.makeTempDir();
-    const signal = Promise.withResolvers<Request & { said: Record<string, string> }>();
-    await using stack = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
-      signal.resolve({ headers: new Headers(request.headers), said: await request.json() } as never);
-      await Deno.writeTextFile(`${directory}/go`, "");
-      return new Response();
-    });
-    const program = `#!/bin/sh\necho "$@" >>${directory}/did; cp cluster.yaml ${directory}
+    await inDirectory(async (directory) => {
+      const signal = Promise.withResolvers<Request & { said: Record<string, string> }>();
+      await using stack = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+        signal.resolve({ headers: new Headers(request.headers), said: await request.json() } as never);
+        await Deno.writeTextFile(`${directory}/go`, "");
+        return new Response();
+      });
+      const program = `#!/bin/sh\necho "$@" >>${directory}/did; cp cluster.yaml ${directory}
 [ "$1" != check ] || { echo 'error: no route' >&2; exit ${status}; }\n`;
-    await Deno.writeTextFile(`${directory}/baton`, program, { mode: 0o755 });
-    // Stubs for the commands that only Windows and AWS have.
-    const stubs = `$env:SystemRoot = $env:ProgramData = '${directory}'
+      await Deno.writeTextFile(`${directory}/baton`, program, { mode: 0o755 });
+      // Stubs for the commands that only Windows and AWS have.
+      const stubs = `$env:SystemRoot = $env:ProgramData = '${directory}'
 function Install-WindowsFeature { while (${hangs ? `-not (Test-Path ${directory}/go)` : "$false"}) { Start-Sleep 1 } }
 function New-NetFirewallRule {}
 function Set-Service($Name) { $Name | Add-Content ${directory}/did }
 function Read-S3Object($File) { Copy-Item ${directory}/baton $File }
 function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ SecretString = 'key' } }\n`;
-    const script = firstBoot("s3://b/baton.exe").replaceAll("$folder\\", "$folder/")
-      .replace(/\\System32\\config\\/, "/").replace("Server1Signal", `http://127.0.0.1:${stack.addr.port}/`);
-    await Deno.writeTextFile(
-      `${directory}/boot.ps1`,
-      stubs + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script),
-    );
-    await pwsh(`${directory}/boot.ps1`);
-    const { headers, said } = await signal.promise;
-    assert.deepEqual(
-      [said.Status, headers.get("content-type")],
-      [status === 0 && !hangs ? "SUCCESS" : "FAILURE", null],
-      said.Reason,
-    );
-    if (hangs) assert.match(said.Reason, /timed out after: installing Windows features$/);
-    if (status > 0) assert.match(said.Reason, /check --here ended with 2: error: no route/);
-    assert.equal(await Deno.readTextFile(`${directory}/cluster.yaml`), "größe: Address # '$(x)");
-    assert.match(await Deno.readTextFile(`${directory}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
-    await Deno.remove(directory, { recursive: true });
+      const script = firstBoot("s3://b/baton.exe").replaceAll("$folder\\", "$folder/")
+        .replace(/\\System32\\config\\/, "/").replace("Server1Signal", `http://127.0.0.1:${stack.addr.port}/`);
+      await Deno.writeTextFile(
+        `${directory}/boot.ps1`,
+        stubs + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script),
+      );
+      await pwsh(`${directory}/boot.ps1`);
+      const { headers, said } = await signal.promise;
+      assert.deepEqual(
+        [said.Status, headers.get("content-type")],
+        [status === 0 && !hangs ? "SUCCESS" : "FAILURE", null],
+        said.Reason,
+      );
+      if (hangs) assert.match(said.Reason, /timed out after: installing Windows features$/);
+      if (status > 0) assert.match(said.Reason, /check --here ended with 2: error: no route/);
+      assert.equal(await Deno.readTextFile(`${directory}/cluster.yaml`), "größe: Address # '$(x)");
+      assert.match(await Deno.readTextFile(`${directory}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
+    });
   }
 });
 
@@ -118,23 +119,23 @@ Deno.test(generates, { ignore: lacks(generates, "PowerShell", hasShell) }, async
   for (
     const [init, expected] of [[vip, /DestinationCidrBlock: "10\.1\.0\.20\/32"/], [eip, /"10\.0\.2\.11"/]] as const
   ) {
-    const directory = await Deno.makeTempDir();
-    const program = `#!/bin/sh\nAWS_EC2_METADATA_DISABLED=true exec ${
-      BATON.map((word) => `'${word}'`).join(" ")
-    } "$@"\n`;
-    await Deno.writeTextFile(`${directory}/baton.exe`, program, { mode: 0o755 });
-    const aws = `function aws { "$args" | Add-Content calls; '123456789012' }`;
-    await Deno.writeTextFile(
-      `${directory}/steps.ps1`,
-      [`Set-Location ${directory}`, aws, upload, init, deploy].join("\n"),
-    );
-    await pwsh(`${directory}/steps.ps1`);
-    const template = await Deno.readTextFile(`${directory}/stack.yaml`);
-    assert.match(template, expected);
-    assert.match(template, /Read-S3Object .* -BucketName 'baton-123456789012' -Key 'baton\.exe'/);
-    // PowerShell 5.1 writes the ANSI code page.
-    assert.doesNotMatch(template, /[^\n -~]/);
-    assert.match(await Deno.readTextFile(`${directory}/calls`), /deploy .* Packages=Web-Server$/m);
-    await Deno.remove(directory, { recursive: true });
+    await inDirectory(async (directory) => {
+      const program = `#!/bin/sh\nAWS_EC2_METADATA_DISABLED=true exec ${
+        BATON.map((word) => `'${word}'`).join(" ")
+      } "$@"\n`;
+      await Deno.writeTextFile(`${directory}/baton.exe`, program, { mode: 0o755 });
+      const aws = `function aws { "$args" | Add-Content calls; '123456789012' }`;
+      await Deno.writeTextFile(
+        `${directory}/steps.ps1`,
+        [`Set-Location ${directory}`, aws, upload, init, deploy].join("\n"),
+      );
+      await pwsh(`${directory}/steps.ps1`);
+      const template = await Deno.readTextFile(`${directory}/stack.yaml`);
+      assert.match(template, expected);
+      assert.match(template, /Read-S3Object .* -BucketName 'baton-123456789012' -Key 'baton\.exe'/);
+      // PowerShell 5.1 writes the ANSI code page.
+      assert.doesNotMatch(template, /[^\n -~]/);
+      assert.match(await Deno.readTextFile(`${directory}/calls`), /deploy .* Packages=Web-Server$/m);
+    });
   }
 });

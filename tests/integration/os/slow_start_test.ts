@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
 import { startInSession } from "../../../core/os/session.ts";
 import type { Fault } from "../../../core/base/fault.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
 
 const signal = new AbortController().signal;
@@ -10,15 +11,6 @@ const signal = new AbortController().signal;
 const HOLD =
   `$SIG{IO} = "IGNORE"; $| = 1; open(F, "<", $ARGV[0]) && fcntl(F, 1024, 1) or die $!; print "held"; alarm 20;
   <STDIN>`;
-
-async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-start-" });
-  try {
-    await work(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-}
 
 const HANGS = "a program whose file can't be read yet holds up nobody, and is given up in time";
 Deno.test(HANGS, {

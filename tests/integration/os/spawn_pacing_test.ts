@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { turnToStart } from "../../../core/os/spawn_pacing.ts";
+import { sleep } from "../../kit/wait.ts";
 
 Deno.test("programs: after a slow start, the sockets are read before the next one", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -19,5 +20,5 @@ Deno.test("programs: after a slow start, the sockets are read before the next on
     ...starts,
   ]);
   assert.ok(order.indexOf("socket") <= 3, order.join());
-  await new Promise((resolve) => setTimeout(resolve, 2));
+  await sleep(2);
 });

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as freezer from "../../../core/os/linux/freezer.ts";
 import { lacks, succeeds } from "../../kit/needs.ts";
-import { eventually, test } from "./fenced_unit.ts";
+import { until } from "../../kit/wait.ts";
+import { test } from "./fenced_unit.ts";
 
 const [USERFAULTFD, MMAP] = Deno.build.arch === "x86_64" ? [323, 9] : [282, 222];
 
@@ -40,7 +41,7 @@ if (!lacks(NAME, "perl and userfaultfd", await succeeds("perl", "-e", `exit(sysc
     let output = "";
     const read = server.stdout.pipeThrough(new TextDecoderStream())
       .pipeTo(new WritableStream({ write: (text) => void (output += text) }));
-    await eventually(() => output === "held\n");
+    await until("the fork is held", () => output === "held\n", { withinMs: 60_000 });
 
     fence.freeze();
     await fence.confirm(signal);
@@ -49,7 +50,9 @@ if (!lacks(NAME, "perl and userfaultfd", await succeeds("perl", "-e", `exit(sysc
     await secured();
     assert.equal(freezer.processesOf(cgroup).length, 2);
     await server.stdin.close();
-    await eventually(() => freezer.processesOf(`${cgroup}/baton-paused`).length === 3);
+    await until("three processes are paused", () => freezer.processesOf(`${cgroup}/baton-paused`).length === 3, {
+      withinMs: 60_000,
+    });
     assert.equal(await Promise.race([held, sleep(500, "still paused")]), "still paused");
     assert.equal(output, "held\n");
 

@@ -6,7 +6,10 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import * as freezer from "../../../core/os/linux/freezer.ts";
 import { killFenced, resumeUnits, type UnitFence } from "../../../core/os/linux/unit_fence.ts";
-import { DROP_INS, eventually, test } from "./fenced_unit.ts";
+import { until } from "../../kit/wait.ts";
+import { DROP_INS, test } from "./fenced_unit.ts";
+
+const WAIT = { withinMs: 60_000 };
 
 const WITH_CLEAN_UP = `${DROP_INS}\nExecStopPost={ path=/bin/true }`;
 
@@ -20,7 +23,7 @@ test("paused processes resume in their own cgroups, whenever the hold is aborted
     await fence.confirm(signal);
     const holding = new AbortController();
     const held = fence.hold(holding.signal);
-    if (waits) await eventually(() => freezer.isPopulated(`${cgroup}/own/baton-paused`));
+    if (waits) await until("the processes are paused", () => freezer.isPopulated(`${cgroup}/own/baton-paused`), WAIT);
     holding.abort();
     fence.thaw();
     await assert.rejects(held, { name: "AbortError" });
@@ -75,7 +78,7 @@ test("the switch's fence file names the restart bar and the cgroup, and restarts
   assert.deepEqual(killFenced(family), []);
   fence.freeze();
   resumeUnits(killFenced(family));
-  await eventually(() => !freezer.isPopulated(unit.cgroup));
+  await until("the cgroup is empty", () => !freezer.isPopulated(unit.cgroup), WAIT);
   fence.stopped();
   assert.equal(fence.kill(), true);
   assert.equal(await Deno.readTextFile(fence.file), "");
@@ -135,13 +138,17 @@ test(
   async ({ cgroup, fence, main }) => {
     const script = 'echo $$ >"$0/cgroup.procs"; while :; do sleep 60 & sleep 0.002; done';
     const forker = new Deno.Command("sh", { args: ["-c", script, cgroup], stdout: "null", stderr: "null" }).spawn();
-    await eventually(() => freezer.processesOf(cgroup).length > 5);
+    await until("the processes start", () => freezer.processesOf(cgroup).length > 5, WAIT);
     // On a busy machine, the freeze could take longer than a kill waits for it.
     freezer.freeze(cgroup);
-    await eventually(() => Deno.readTextFileSync(`${cgroup}/cgroup.events`).includes("frozen 1"));
+    await until(
+      "the cgroup is frozen",
+      () => Deno.readTextFileSync(`${cgroup}/cgroup.events`).includes("frozen 1"),
+      WAIT,
+    );
     assert.equal(writesOfKill(fence, true).includes(`${cgroup}/cgroup.kill`), false);
     for (const child of [main, forker]) assert.equal((await child.status).signal, "SIGKILL");
-    await eventually(() => !freezer.isPopulated(cgroup));
+    await until("the cgroup is empty", () => !freezer.isPopulated(cgroup), WAIT);
   },
   WITH_CLEAN_UP,
 );

@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { apiShapes } from "../../../packaging/api_shapes.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
 
-async function shapesOf(source) {
-  const root = await Deno.makeTempDir({ prefix: "baton-shapes-" });
-  try {
+function shapesOf(source) {
+  return inDirectory(async (root) => {
     await Deno.mkdir(join(root, "core"));
     await Deno.writeTextFile(join(root, "core/a.ts"), source);
     return JSON.parse(JSON.stringify(apiShapes(root)));
-  } finally {
-    await Deno.remove(root, { recursive: true });
-  }
+  });
 }
 
 Deno.test("API shapes: the committed schemas are those of the types", async () => {

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { Fault } from "../../../core/base/fault.ts";
 import { fileState, memoryState } from "../../../core/plugin/state.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { createBench } from "../conformance/bench.ts";
 import "../../kit/property_seed.ts";
 import { rejectionOf } from "../messages.ts";
@@ -135,9 +136,8 @@ Deno.test("files: an existing file, a missing one, and one that is not a regular
   assert.deepEqual(left, []);
 });
 
-Deno.test("state: JSON values survive a round trip, in memory and on disk", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-state-" });
-  try {
+Deno.test("state: JSON values survive a round trip, in memory and on disk", () =>
+  inDirectory(async (directory) => {
     await fc.assert(
       fc.asyncProperty(fc.jsonValue({ maxDepth: 3 }), async (value) => {
         const wanted = JSON.parse(JSON.stringify(value));
@@ -153,7 +153,4 @@ Deno.test("state: JSON values survive a round trip, in memory and on disk", asyn
     await Deno.writeTextFile(join(directory, "state-m.2.json"), "{ half");
     assert.equal(await fileState(directory, "m.2").get(), null);
     await assert.rejects(fileState(directory, "m.1").set("x".repeat(17_000)), /JSON.* 16384/);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));

@@ -11,11 +11,14 @@ import awsStop from "../../../plugins/aws-stop/fence.ts";
 import type { AwsStopOptions } from "../../../plugins/aws-stop/instances.ts";
 import { AwsFence } from "../../../plugins/aws-stop/stopping.ts";
 import type { SandboxOptions } from "../../../sandbox/mod.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { FakeEc2 } from "../conformance/fake_ec2.ts";
 import { createFenceBench, type FenceBench, FENCER } from "../conformance/fence_bench.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../kit/wording.ts";
+
+const WAIT = { withinMs: 20_000 };
 
 const wording = wordingOf(import.meta);
 
@@ -67,7 +70,11 @@ for (const state of ["stopping", "stopped", "shutting-down", "terminated", "pend
 test("a server whose own stop begins while it polls does not fence either", async (bench, t) => {
   bench.target.state = "stopping";
   const fault = faultOf(stop(bench));
-  await until(() => bench.sandbox.calls.list({ action: "DescribeInstances" }).length > 2);
+  await until(
+    "the instance is polled",
+    () => bench.sandbox.calls.list({ action: "DescribeInstances" }).length > 2,
+    WAIT,
+  );
   bench.own.state = "stopping";
   await wording(t, (await fault).message);
   assert.deepEqual(bench.stops(), []);
@@ -105,11 +112,19 @@ test("an old read that shows it stopped does not count", async (bench) => {
   // It was stopped and has been started since, but reads still show it as stopped.
   const { sandbox, target } = bench;
   await sandboxStop(bench, "StopInstances");
-  await until(() => sandbox.region.instances.find(({ id }) => id === target.id)!.state === "stopped");
-  await new Promise((resolve) => setTimeout(resolve, 200));
+  await until(
+    "the instance is stopped",
+    () => sandbox.region.instances.find(({ id }) => id === target.id)!.state === "stopped",
+    WAIT,
+  );
+  await sleep(200);
   const stoppedMs = performance.now();
   await sandboxStop(bench, "StartInstances");
-  await until(() => sandbox.region.instances.find(({ id }) => id === target.id)!.state === "running");
+  await until(
+    "the instance runs",
+    () => sandbox.region.instances.find(({ id }) => id === target.id)!.state === "running",
+    WAIT,
+  );
   target.wedged = true;
   target.instanceType = "m4.large";
   const ms = Math.round(performance.now() - stoppedMs) + 180;
@@ -269,9 +284,4 @@ async function sandboxStop({ sandbox, target }: FenceBench, action: "StopInstanc
     body: new URLSearchParams({ Action: action, Version: "2016-11-15", "InstanceId.1": target.id }),
   });
   assert.equal(response.status, 200, await response.text());
-}
-
-async function until(met: () => boolean): Promise<void> {
-  for (let poll = 0; poll < 4_000 && !met(); poll++) await new Promise((resolve) => setTimeout(resolve, 5));
-  assert.ok(met());
 }

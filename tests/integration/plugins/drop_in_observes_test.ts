@@ -1,18 +1,16 @@
 /** A drop-in's `observes` reaches the configuration through a real host process. */
 import assert from "node:assert/strict";
 import { observedBy } from "../../../core/config/coverage.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { load } from "./drop_in_script.ts";
 
-async function subjectOf(type, observes) {
-  const directory = await Deno.makeTempDir();
-  const declared = JSON.stringify({ kind: "monitor", description: "Checks.", options: {}, observes });
-  const source = `export default { ...${declared}, check: () => ({ status: "normal" }) };`;
-  try {
+function subjectOf(type, observes) {
+  return inDirectory(async (directory) => {
+    const declared = JSON.stringify({ kind: "monitor", description: "Checks.", options: {}, observes });
+    const source = `export default { ...${declared}, check: () => ({ status: "normal" }) };`;
     const { monitors: [monitor] } = await load(directory, { [`${type}.js`]: source }, `{ type: ${type} }`);
     return observedBy(monitor).subject;
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 Deno.test("observes: a drop-in's declaration overrides its name", async () => {

@@ -13,6 +13,7 @@ import postgresPing from "../../../examples/plugins/postgres-ping.ts";
 import powerOff from "../../../examples/plugins/power-off.ts";
 import systemdUnit from "../../../examples/plugins/systemd-unit.ts";
 import { builtIns } from "../../../plugins/mod.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { createBench, type TestBench } from "../conformance/bench.ts";
 import type { CheckSubject } from "../conformance/check_suite.ts";
 import { monitorSuite } from "../conformance/monitor_suite.ts";
@@ -57,13 +58,10 @@ Deno.test("examples: every file is a plugin by its own name, and imports nothing
     const source = await Deno.readTextFile(join(EXAMPLES, name));
     assert.ok(!/^import\b/m.test(source), `${name} imports something`);
     const kind = /kind: "(\w+)" as const/.exec(source)?.[1] as "monitor";
-    const directory = await Deno.makeTempDir({ prefix: "baton-example-" });
-    try {
+    await inDirectory(async (directory) => {
       await Deno.copyFile(join(EXAMPLES, name), join(directory, name));
       await loadPlugin(type, kind, { builtIns, dropInDirs: [directory] });
-    } finally {
-      await Deno.remove(directory, { recursive: true });
-    }
+    });
     kinds[type] = kind;
   }
   assert.deepEqual(kinds, {

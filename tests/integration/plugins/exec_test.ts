@@ -8,6 +8,7 @@ import monitor from "../../../plugins/exec/monitor.ts";
 import fence from "../../../plugins/script/fence.ts";
 import resource from "../../../plugins/exec/resource.ts";
 import script from "../../../plugins/script/resource.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { createBench, type TestBench } from "../conformance/bench.ts";
 import { monitorSuite } from "../conformance/monitor_suite.ts";
 import { resourceSuite } from "../conformance/resource_suite.ts";
@@ -135,9 +136,8 @@ Deno.test("preflight looks for every program that a type would start", async () 
   assert.deepEqual(await found(fence.preflight, { command: missing }), [error]);
 });
 
-Deno.test("preflight warns of a world-writable program, because the agent runs it with its own privileges", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+Deno.test("preflight warns of a world-writable program, because the agent runs it with its own privileges", () =>
+  inDirectory(async (dir) => {
     const program = join(dir, "start");
     await Deno.writeTextFile(program, "#!/bin/sh\n", { mode: 0o755 });
     for (const command of [[program], ["sh", program]]) {
@@ -148,10 +148,7 @@ Deno.test("preflight warns of a world-writable program, because the agent runs i
       const { status, remedy } = await found();
       assert.deepEqual([status, remedy], ["warning", `run \`chmod go-w ${program}\``]);
     }
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));
 
 Deno.test("exec monitor: a program that could not run or was killed says nothing about the service", async () => {
   await using bench = await createBench();

@@ -6,6 +6,7 @@ import { Fault } from "../../../core/base/fault.ts";
 import awsStop from "../../../plugins/aws-stop/fence.ts";
 import script from "../../../plugins/script/fence.ts";
 import { fenceContext } from "../../../core/plugin/context.ts";
+import { until } from "../../kit/wait.ts";
 import { createBench } from "../conformance/bench.ts";
 import { createFenceBench } from "../conformance/fence_bench.ts";
 import { fenceSuite } from "../conformance/fence_suite.ts";
@@ -105,10 +106,7 @@ Deno.test("fence script: its children are killed with it at the deadline", async
   assert.ok(threw);
   const pid = Number(await Deno.readTextFile(pidFile));
   assert.ok(pid > 1);
-  for (let poll = 0; poll < 2_000 && await isAlive(pid); poll++) {
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-  assert.ok(!await isAlive(pid), "its child lives on");
+  await until("its child exits", async () => !await isAlive(pid), { withinMs: 20_000 });
 });
 
 async function isAlive(pid: number): Promise<boolean> {

@@ -7,6 +7,7 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import type { DeactivationReason, PreflightContext } from "../../../core/plugin/contract.ts";
 import monitor from "../../../plugins/filesystem/monitor.ts";
 import resource, { type FilesystemOptions } from "../../../plugins/filesystem/resource.ts";
+import { happensWithin, until } from "../../kit/wait.ts";
 import { createBench, type TestBench } from "../conformance/bench.ts";
 import { monitorSuite } from "../conformance/monitor_suite.ts";
 import { resourceSuite } from "../conformance/resource_suite.ts";
@@ -32,8 +33,8 @@ const deactivate = (
   bench: TestBench,
   reason: DeactivationReason = "stop",
   options: Partial<FilesystemOptions> = {},
-  until = signal,
-) => resource.deactivate(deactivateContext(bench.context({ ...OPTIONS, ...options }, { signal: until }), reason));
+  deadline = signal,
+) => resource.deactivate(deactivateContext(bench.context({ ...OPTIONS, ...options }, { signal: deadline }), reason));
 
 /** Starts a deactivation, and aborts it some time after the first warning. */
 async function abortedDeactivation(
@@ -45,7 +46,7 @@ async function abortedDeactivation(
   const patience = new AbortController();
   const running = deactivate(bench, reason, options, patience.signal);
   running.catch(() => {});
-  for (let poll = 0; poll < 1_000 && bench.warnings.length === before; poll++) await delay(10, signal);
+  await happensWithin(10_000, () => bench.warnings.length > before);
   // Time for more attempts.
   await delay(300, signal);
   patience.abort();
@@ -138,11 +139,11 @@ Deno.test("filesystem: a stop signals its users only once, because some treat a 
     sent.push(how);
     return ["true"];
   };
-  const until = new AbortController();
-  const running = deactivate(bench, "stop", {}, until.signal);
+  const deadline = new AbortController();
+  const running = deactivate(bench, "stop", {}, deadline.signal);
   running.catch(() => {});
-  while (!sent.includes("force")) await delay(10, signal);
-  until.abort();
+  await until("it uses force", () => sent.includes("force"));
+  deadline.abort();
   // Whatever it is doing at its deadline, the error names the processes that use the file system.
   await assert.rejects(running, /used by dockerd/);
   assert.equal(sent.filter((how) => how === "ask").length, 1);

@@ -7,6 +7,7 @@ import { parseOptions } from "../../../core/plugin/option_values.ts";
 import { MAX_BODY_BYTES } from "../../../plugins/http/probe.ts";
 import monitorHttp from "../../../plugins/http/monitor.ts";
 import quorumHttp from "../../../plugins/http/tie_breaker.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { createBench } from "../conformance/bench.ts";
 import type { CheckSubject } from "../conformance/check_suite.ts";
 import { monitorSuite } from "../conformance/monitor_suite.ts";
@@ -205,9 +206,8 @@ Deno.test("http: a response that is not HTTP does not count", async () => {
   await serving;
 });
 
-Deno.test("http: TLS counts only with a certificate that can be verified for this name", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-tls-" });
-  try {
+Deno.test("http: TLS counts only with a certificate that can be verified for this name", () =>
+  inDirectory(async (directory) => {
     const { cert, key, ca } = await certificates(directory);
     const caFile = join(directory, "ca.pem");
     await using server = new Web(() => new Response("hello"), { cert, key });
@@ -235,10 +235,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
       assert.match(verdict.message, /caFile .*\.pem .*; .*PEM file/);
     }
     assert.match(ca, /BEGIN CERTIFICATE/);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 Deno.test("http: invalid options are reported", async (t) => {
   const base = { url: "https://device/", method: "HEAD", requestTimeout: 1_000 } as const;

@@ -3,18 +3,18 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
 import { syntaxErrorOf } from "../../../plugins/script/syntax.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
-Deno.test("script syntax: the interpreter's parser decides, and the script does not run", async () => {
-  const dir = await Deno.makeTempDir();
-  const errorOf = async (interpreter, text) => {
-    await Deno.writeTextFile(join(dir, "script"), text);
-    return await syntaxErrorOf(
-      interpreter,
-      join(dir, "script"),
-      (command) => exec(command, { signal: AbortSignal.timeout(60_000) }),
-    );
-  };
-  try {
+Deno.test("script syntax: the interpreter's parser decides, and the script does not run", () =>
+  inDirectory(async (dir) => {
+    const errorOf = async (interpreter, text) => {
+      await Deno.writeTextFile(join(dir, "script"), text);
+      return await syntaxErrorOf(
+        interpreter,
+        join(dir, "script"),
+        (command) => exec(command, { signal: AbortSignal.timeout(60_000) }),
+      );
+    };
     assert.equal(await errorOf(["sh"], `touch ${dir}/ran; exit 1\n`), undefined);
     assert.equal(existsSync(join(dir, "ran")), false);
     assert.match(await errorOf(["sh"], "if true; then\n"), /script.*yntax error/);
@@ -26,7 +26,4 @@ Deno.test("script syntax: the interpreter's parser decides, and the script does 
       assert.match(await errorOf(["sh"], `if true; then\n${end}\n`), /yntax error/, end);
     }
     assert.equal(await errorOf(["perl"], "if\n"), undefined);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));

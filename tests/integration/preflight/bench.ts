@@ -19,6 +19,7 @@ import { setEnv } from "../environment/variables.ts";
 import type { RoleSpec } from "../../../sandbox/roles.ts";
 import { eipTopology, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { readRecord } from "../../../core/agent/votes/witness_record.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { masked } from "../messages.ts";
 
 export const SELF = "server2";
@@ -83,58 +84,58 @@ export async function onBench(
   work: (bench: PreflightBench) => Promise<void>,
 ): Promise<void> {
   const topology = kind === "vip" ? vipTopology() : eipTopology();
-  const directory = await Deno.makeTempDir({ prefix: "baton-preflight-" });
-  const sandbox = await startSandbox(topology, {
-    ...(broken.allow ? { allow: { [SELF]: broken.allow } } : {}),
-    ...(broken.roles ? { roles: broken.roles } : {}),
+  await inDirectory(async (directory) => {
+    const sandbox = await startSandbox(topology, {
+      ...(broken.allow ? { allow: { [SELF]: broken.allow } } : {}),
+      ...(broken.roles ? { roles: broken.roles } : {}),
+    });
+    const restore = broken.env === undefined ? () => {} : setEnv({ ...sandbox.env(SELF), ...broken.env });
+    const os = new SimulatedOs(join(directory, "machine"), () => {});
+    let contexts: Contexts | undefined;
+    try {
+      await layOut(directory, topology.servers[1]!);
+      const file = (broken.file ?? []).reduce((text, [from, to]) => {
+        assert.ok(text.includes(from), `the file has no ${from}`);
+        return text.replaceAll(from, to);
+      }, clusterFile(kind)).replaceAll("FOLDER", directory);
+      await Deno.writeTextFile(join(directory, "cluster.yaml"), file);
+      const plugins = pluginLoader({ builtIns, dropInDirs: [] });
+      const config = await loadConfig(join(directory, "cluster.yaml"), { plugins });
+      if (broken.env === undefined) config.aws.way = { ...config.aws.way, ...accessTo(sandbox, SELF) };
+      const made = contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 0);
+      const bench: PreflightBench = {
+        sandbox,
+        config,
+        os,
+        contexts,
+        directory,
+        run: ({ peers, bootMs = null, thorough = true } = {}) =>
+          runPreflight({
+            readRecord,
+            config,
+            server: SELF,
+            version: "1.0.0",
+            os,
+            thorough,
+            run: 1,
+            bootMs,
+            // The speed of the test machine's disk must not cause a finding.
+            slowDiskMs: Infinity,
+            peers,
+            context: (subject, signal) => made.preflight(subject, thorough, signal),
+            fenceContext: (subject, target, signal) => made.fence(subject, target, signal),
+            inspection: () => made.inspection(),
+            bounded: (ms, look) => bounded(new AbortController().signal, ms, look),
+          }),
+      };
+      await broken.world?.(bench);
+      await work(bench);
+    } finally {
+      contexts?.close();
+      await sandbox.close();
+      restore();
+    }
   });
-  const restore = broken.env === undefined ? () => {} : setEnv({ ...sandbox.env(SELF), ...broken.env });
-  const os = new SimulatedOs(join(directory, "machine"), () => {});
-  let contexts: Contexts | undefined;
-  try {
-    await layOut(directory, topology.servers[1]!);
-    const file = (broken.file ?? []).reduce((text, [from, to]) => {
-      assert.ok(text.includes(from), `the file has no ${from}`);
-      return text.replaceAll(from, to);
-    }, clusterFile(kind)).replaceAll("FOLDER", directory);
-    await Deno.writeTextFile(join(directory, "cluster.yaml"), file);
-    const plugins = pluginLoader({ builtIns, dropInDirs: [] });
-    const config = await loadConfig(join(directory, "cluster.yaml"), { plugins });
-    if (broken.env === undefined) config.aws.way = { ...config.aws.way, ...accessTo(sandbox, SELF) };
-    const made = contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 0);
-    const bench: PreflightBench = {
-      sandbox,
-      config,
-      os,
-      contexts,
-      directory,
-      run: ({ peers, bootMs = null, thorough = true } = {}) =>
-        runPreflight({
-          readRecord,
-          config,
-          server: SELF,
-          version: "1.0.0",
-          os,
-          thorough,
-          run: 1,
-          bootMs,
-          // The speed of the test machine's disk must not cause a finding.
-          slowDiskMs: Infinity,
-          peers,
-          context: (subject, signal) => made.preflight(subject, thorough, signal),
-          fenceContext: (subject, target, signal) => made.fence(subject, target, signal),
-          inspection: () => made.inspection(),
-          bounded: (ms, look) => bounded(new AbortController().signal, ms, look),
-        }),
-    };
-    await broken.world?.(bench);
-    await work(bench);
-  } finally {
-    contexts?.close();
-    await sandbox.close();
-    restore();
-    await Deno.remove(directory, { recursive: true });
-  }
 }
 
 async function layOut(directory: string, { mac, privateIp }: { mac: string; privateIp: string }): Promise<void> {

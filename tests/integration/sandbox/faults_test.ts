@@ -6,7 +6,7 @@ import {
 } from "@aws-sdk/client-ec2";
 import assert from "node:assert/strict";
 import type { Sandbox } from "../../../sandbox/mod.ts";
-import { until } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { answers, clientFor, withSandbox } from "./helpers.ts";
 
 const MOVE = new ReplaceRouteCommand({
@@ -124,7 +124,7 @@ Deno.test("closing the sandbox ends calls that hang and drops effects that are n
     sandbox.faults.add({ kind: "late", ms: 60_000, count: 1 });
     sandbox.faults.add({ kind: "hang" });
     const calls = [fails(client.send(MOVE)), fails(client.send(vpcs()))];
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
     await sandbox.close();
     await Promise.all(calls);
     assert.equal(target(sandbox), "eni-4bc00502");

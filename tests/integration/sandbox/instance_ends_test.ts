@@ -2,7 +2,7 @@ import { StartInstancesCommand, StopInstancesCommand, TerminateInstancesCommand 
 import assert from "node:assert/strict";
 import type { Region, Sandbox } from "../../../sandbox/mod.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
-import { until } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { answers, withSandbox } from "./helpers.ts";
 
 const topology = vipTopology();
@@ -14,11 +14,12 @@ const instanceOf = ({ region }: Sandbox): Region["instances"][number] =>
 
 /** Resolves once the instance is in this state, which can take a while on a busy machine. */
 async function reach(sandbox: Sandbox, state: string, ms = 30_000): Promise<void> {
-  const startedMs = performance.now();
-  while (instanceOf(sandbox).state !== state) {
-    assert.ok(performance.now() - startedMs < ms, `${instanceOf(sandbox).state}, not ${state}, after ${ms} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+  const current = () => instanceOf(sandbox).state;
+  await until(`the instance is ${state}`, () => current() === state, {
+    withinMs: ms,
+    everyMs: 5,
+    describeFailure: current,
+  });
 }
 
 Deno.test("an instance that skips its shutdown stops sooner, and a stop in progress can be sped up", () =>
@@ -38,7 +39,7 @@ Deno.test("an instance whose operating system hangs stops only by force, or by s
   withSandbox(async (sandbox, client) => {
     instanceOf(sandbox).wedged = true;
     await client.send(new StopInstancesCommand({ InstanceIds }));
-    await new Promise((resolve) => setTimeout(resolve, 80));
+    await sleep(80);
     assert.equal(instanceOf(sandbox).state, "stopping");
     await client.send(new StopInstancesCommand({ InstanceIds, Force: true }));
     await reach(sandbox, "stopped");
@@ -93,7 +94,7 @@ Deno.test("an instance is stopped only once its backing machine is off, and runn
   await withSandbox(async (sandbox, client) => {
     await client.send(new StopInstancesCommand({ InstanceIds }));
     await until("the machine is told", () => powerCalls.length > 0);
-    await new Promise((resolve) => setTimeout(resolve, 40));
+    await sleep(40);
     assert.deepEqual([powerCalls, instanceOf(sandbox).state], [["server1 off"], "stopping"]);
     release();
     await reach(sandbox, "stopped");
@@ -115,7 +116,7 @@ Deno.test("an instance is stopped only once its backing machine is off, and runn
 Deno.test("an instance whose machine can't be turned off stays in stopping, and nothing leaks", () =>
   withSandbox(async (sandbox, client) => {
     await client.send(new StopInstancesCommand({ InstanceIds }));
-    await new Promise((resolve) => setTimeout(resolve, 80));
+    await sleep(80);
     assert.equal(instanceOf(sandbox).state, "stopping");
   }, {
     topology,

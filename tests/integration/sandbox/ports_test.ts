@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { untilClosed } from "../../kit/until_closed.ts";
+import { sleep } from "../../kit/wait.ts";
 
 // Test files that run at once are threads of one process, and most of them start programs.
 const STARTS_PROGRAMS = `for (;;) { await new Deno.Command("true").output(); postMessage(0); }`;
@@ -21,7 +22,7 @@ Deno.test("a free port can be bound at once, and a closed one refuses, also whil
       } catch {
         refused.push(port);
       }
-      await new Promise((resolve) => setTimeout(resolve));
+      await sleep(0);
     }
   } finally {
     thread.terminate();

@@ -8,16 +8,15 @@ import {
   type EC2Client,
 } from "@aws-sdk/client-ec2";
 import assert from "node:assert/strict";
+import { until } from "../../kit/wait.ts";
 import { answers, withSandbox } from "./helpers.ts";
 
 /** Polls until the volume is in this state, because attaching and detaching take a while. */
 async function becomes(client: EC2Client, id: string, state: string): Promise<void> {
-  for (let poll = 0; poll < 400; poll++) {
+  await until(`${id} becomes ${state}`, async () => {
     const { Volumes } = await client.send(new DescribeVolumesCommand({ VolumeIds: [id] }));
-    if ((Volumes![0]!.Attachments![0]?.State ?? Volumes![0]!.State) === state) return;
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error(`${id} does not become ${state}`);
+    return (Volumes![0]!.Attachments![0]?.State ?? Volumes![0]!.State) === state;
+  }, { withinMs: 10_000, everyMs: 25 });
 }
 
 Deno.test("a volume with a mounted file system stays on an instance that runs, until it is unmounted, stopped or forced", () =>

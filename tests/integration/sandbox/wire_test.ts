@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Wire } from "../../../sandbox/demo/wire.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /** Runs `use` with both ends of a connection through a `Wire`, the demo's link that can be cut. */
 async function connected(use: (wire: Wire, near: Deno.TcpConn, far: Deno.TcpConn) => Promise<void>): Promise<void> {
@@ -25,7 +26,7 @@ Deno.test("demo: a connected server sees its peer close, but not through a cut w
     const reading = near.read(new Uint8Array(1)).then(() => ended = true, () => ended = true);
     wire.cut = true;
     far.close();
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
     assert.equal(ended, false);
     wire.cut = false;
     // As after a reboot of the peer, the first packet shows that the connection is gone.

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Background } from "../../../core/agent/background.ts";
+import { sleep } from "../../kit/wait.ts";
 
 Deno.test("a failure of background work is reported, and causes no rejection", async () => {
   const reported: unknown[] = [];
@@ -18,7 +19,7 @@ Deno.test("settled waits for all work in flight, including work that fails, and 
   background.spawn(bad.promise);
   const end = background.settled().then(() => settled = true);
   good.resolve();
-  await new Promise((resolve) => setTimeout(resolve, 1));
+  await sleep(1);
   assert.equal(settled, false);
   bad.reject(new Error("no"));
   await end;

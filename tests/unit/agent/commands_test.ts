@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Commands } from "../../../core/agent/commands.ts";
 import type { Command } from "../../../core/cluster/events.ts";
+import { sleep } from "../../kit/wait.ts";
 
 /** Returns a command executor whose fake receivers record what they get, and when. */
 function bench() {
@@ -76,7 +77,7 @@ Deno.test("a power action can be awaited once it has started", async () => {
   act();
   let over = false;
   const end = commands.power.then(() => over = true);
-  await new Promise((resolve) => setTimeout(resolve, 1));
+  await sleep(1);
   assert.equal(over, false);
   power.resolve();
   await end;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Journal, type JournalLine } from "../../../core/agent/journal.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { inDirectory } from "../../kit/directory.ts";
+import { sleep } from "../../kit/wait.ts";
 
 async function linesOf(path: string): Promise<Record<string, unknown>[]> {
   const text = await Deno.readTextFile(path);
@@ -24,7 +25,7 @@ Deno.test("lines reach the file, the memory and the listener in the order in whi
     const journal = new Journal(dir, "server1", (line) => received.push(line));
     for (let at = 0; at < 50; at += 5) {
       journal.record(reasons(at, at + 5));
-      if (at % 10 === 0) await new Promise((resolve) => setTimeout(resolve, 1));
+      if (at % 10 === 0) await sleep(1);
     }
     await journal.flush();
     const wanted = reasons(0, 50).map(messageOf);
@@ -59,7 +60,7 @@ Deno.test("a line that is recorded just as a write finishes is written too", () 
         turns = at;
         journal.record(reasons(0, 1));
         await journal.flush();
-        await new Promise((resolve) => setTimeout(resolve, 0));
+        await sleep(0);
         await journal.flush();
         assert.equal((await linesOf(join(dir, "journal.jsonl"))).length, 2 * at + 2, `after ${at} microtasks`);
       }

@@ -5,7 +5,7 @@ import { KeyRing, watchKeys } from "../../../core/agent/keys/key_ring.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { heartbeatOf } from "./helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { until } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 const [OLD, NEW, THIRD] = ["old", "new", "third"].map((word) => new TextEncoder().encode(word.repeat(20))) as [
   Uint8Array,
@@ -93,7 +93,7 @@ Deno.test("a changed key file is loaded; an unusable one is reported once, and c
         assert.equal(reported.at(-1)!.kind, "key-unusable");
         assert.equal(ring.accepted.length, 2);
         const heartbeatWith = reported.length;
-        await new Promise((resolve) => setTimeout(resolve, 60));
+        await sleep(60);
         assert.equal(reported.length, heartbeatWith, "it is told once, however often it is looked at");
       }
       await write(two);

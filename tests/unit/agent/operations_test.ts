@@ -6,6 +6,7 @@ import type { HeartbeatGroup } from "../../../core/cluster/protocol/message.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
 import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 import { World } from "../../../core/simulation/world.ts";
+import { sleep } from "../../kit/wait.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { heartbeatOf } from "./helpers.ts";
 
@@ -60,7 +61,7 @@ Deno.test("operations: an operator names the server, which may refuse or not exi
   const drain = { op: "drain", server: "server3", force: false, by: "alice" } as const;
   const asked = at("server1").execute(drain, "server2");
   // The heartbeat with the request comes later than the answer.
-  await new Promise((resolve) => setTimeout(resolve, 10));
+  await sleep(10);
   world.run(20);
   assert.deepEqual(await asked, { on: "server2" });
   assert.equal(world.machine("server1").engine!.queries.drained("server3"), true, "the asked server knows of it");
@@ -75,7 +76,7 @@ Deno.test("operations: another server gets the suspension of a group as a whole,
   const { world, at, received } = cluster();
   const suspend = { op: "suspend", monitor: "failover1", forMs: 60_000, by: "alice" } as const;
   const asked = at("server1").execute(suspend, "server2");
-  await new Promise((resolve) => setTimeout(resolve, 10));
+  await sleep(10);
   world.run(20);
   assert.deepEqual(await asked, { on: "server2" });
   const drain = { op: "drain", server: "server9", force: false, by: "alice" } as const;

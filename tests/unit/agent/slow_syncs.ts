@@ -1,4 +1,5 @@
 /** A test fixture that delays file syncs, and counts them as they complete. */
+import { sleep } from "../../kit/wait.ts";
 
 /** The number of completed syncs. */
 export interface Syncs {
@@ -13,7 +14,7 @@ export async function withSlowSyncs(work: (ended: Syncs) => Promise<void>): Prom
   const slow = (real: () => Promise<void>, of: keyof Syncs) =>
     async function (this: Deno.FsFile): Promise<void> {
       await real.call(this);
-      await new Promise((resolve) => setTimeout(resolve, 20));
+      await sleep(20);
       ended[of]++;
     };
   Object.assign(Deno.FsFile.prototype, { syncData: slow(syncData, "data"), sync: slow(sync, "folder") });

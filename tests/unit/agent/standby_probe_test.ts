@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { StandbyProbe } from "../../../core/agent/watchers/standby_probe.ts";
 import { timerTest } from "../fake_clock.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";
 import exec from "../../../plugins/exec/resource.ts";
 import filesystem from "../../../plugins/filesystem/resource.ts";
@@ -96,7 +96,7 @@ timerTest("standby probe: nothing is probed unless the group has been offline an
 
   // The group starts and stops again during the probe that would confirm the finding.
   one.group.phase = "offline";
-  while (one.machine.looks < 2) await sleep(10);
+  await until("a second look", () => one.machine.looks >= 2);
   one.group.phase = "activating";
   one.probe.stepped();
   Object.assign(one.group, { phase: "offline", sinceMs: performance.now() });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { recallStartTimes, rememberStartTimes } from "../../../core/agent/monitors/start_times.ts";
 import { Remembered } from "../../../core/agent/state/remembered.ts";
 import { World } from "../../../core/simulation/world.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { CheckedService, REFUSED, type TimedMonitor } from "../../sim/checked_service.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { withRecovery } from "../../sim/recovery.ts";
@@ -17,15 +18,12 @@ for (const isStored of [true, false]) {
     world.run(30_000);
     const active = world.machine("server1"), { monitors } = active.engine!.state();
     const [earlier, later] = [new Remembered(), new Remembered()];
-    const dir = await Deno.makeTempDir();
-    try {
+    await inDirectory(async (dir) => {
       await earlier.open(dir);
       if (isStored) rememberStartTimes(monitors, earlier);
       await earlier.saved();
       await later.open(dir);
-    } finally {
-      await Deno.remove(dir, { recursive: true });
-    }
+    });
     monitors[0]!.startTookMs = null;
     for (const event of recallStartTimes(monitors, later)) active.deliver(event);
     service.broken.set("server1", REFUSED);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { every, later, onAbort, runNamed, soon } from "../../../core/base/callbacks.ts";
+import { happensWithin, sleep } from "../../kit/wait.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -23,7 +24,6 @@ async function uncaughtErrors(work: () => Promise<void>): Promise<string[]> {
 const fail = (text: string) => () => {
   throw new Error(text);
 };
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 Deno.test("callbacks: an error in a timer, signal handler or callback is reported with its name, and does not propagate", async (t) => {
   const abort = new AbortController();
@@ -49,7 +49,7 @@ Deno.test("callbacks: an interval continues after it has thrown, and every kind 
     clearTimeout(later("a timer", 1, () => late++));
     onAbort("a deadline", abort.signal, () => late++)();
     abort.abort();
-    for (let polls = 0; times < 5 && polls < 500; polls++) await sleep(5);
+    await happensWithin(2_500, () => times >= 5, 5);
     clearInterval(interval);
   });
   assert.equal(messages.length, 2);

@@ -1,17 +1,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Account, adviceFor, exposedByMode, findUnsafePermissions } from "../../../core/base/ownership.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
 const ROOT: Account = { uid: 0, gid: 0 };
 
-async function inDirectory(body: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-owner-" });
-  try {
-    await body(await Deno.realPath(directory));
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+/** The checks report paths without symbolic links. */
+function inRealDirectory(body: (directory: string) => Promise<void>): Promise<void> {
+  return inDirectory(async (directory) => body(await Deno.realPath(directory)));
 }
 
 const FILE = { isDirectory: false, isSymlink: false };
@@ -43,7 +40,7 @@ for (const [what, info, self, wanted] of cases) {
 }
 
 Deno.test("ownership: a file is only as safe as the directories and links on its path", () =>
-  inDirectory(async (directory) => {
+  inRealDirectory(async (directory) => {
     const file = join(directory, "a", "b", "file");
     await Deno.mkdir(join(directory, "a", "b"), { recursive: true });
     await Deno.writeTextFile(file, "");
@@ -64,7 +61,7 @@ Deno.test("ownership: a file is only as safe as the directories and links on its
   }));
 
 Deno.test("ownership: the check terminates on a cycle of links", () =>
-  inDirectory(async (directory) => {
+  inRealDirectory(async (directory) => {
     await Deno.symlink(join(directory, "b"), join(directory, "a"));
     await Deno.symlink(join(directory, "a"), join(directory, "b"));
     // Both links were checked, and there is no file.

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { sharedRead } from "../../../core/base/shared_read.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 
 const NEVER = new AbortController().signal;
-const turn = () => new Promise((resolve) => setTimeout(resolve));
+const turn = () => sleep(0);
 
 /** Returns a shared read whose underlying reads the test completes. */
 function reader() {
@@ -34,7 +35,7 @@ Deno.test("shared read: a read that hangs does not delay the next one, and is ab
   const hanging = [one, two].map(({ signal }) => assert.rejects(read(signal), /gone/));
   await turn();
   const later = read(NEVER);
-  while (readings.length < 2) await turn();
+  await until("a second reading", () => readings.length >= 2, { everyMs: 0 });
   readings[1]!.resolve(2);
   assert.equal(await later, 2);
   one.abort(new Error("gone"));
@@ -55,7 +56,7 @@ Deno.test("shared read: a caller does not join a read that was aborted", async (
   await turn();
   const later = read(NEVER);
   readings[0]!.resolve(1);
-  while (readings.length < 2) await turn();
+  await until("a second reading", () => readings.length >= 2, { everyMs: 0 });
   readings[1]!.resolve(2);
   assert.deepEqual(await Promise.all([hanging, later, given]), [1, 2, undefined]);
 });
@@ -65,7 +66,7 @@ timerTest("shared read: while reads are slow, only a few more are started", asyn
   const all = [];
   for (let ms = 0; ms < 1_000; ms += 5) {
     all.push(read(NEVER));
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await sleep(5);
   }
   assert.equal(readings.length, 3);
   for (let ended = 0; ended < readings.length; await turn()) readings[ended++]!.resolve(ended);

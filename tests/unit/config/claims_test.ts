@@ -10,6 +10,7 @@ import { DropIns } from "../../../core/drop_ins/drop_ins.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { ocfFamily } from "../../../plugins/ocf/family.ts";
 import { builtIns } from "../../../plugins/mod.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { unnumbered, yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
 import { wordingOf } from "../../kit/wording.ts";
@@ -205,16 +206,16 @@ for (const [what, groups] of Object.entries(accepted)) {
 }
 
 /** Runs `use` with these drop-ins in a temporary directory. They load in a host process, as in the agent. */
-async function withDropIns(files: Readonly<Record<string, string>>, use: (loader: typeof load) => Promise<void>) {
-  const dir = await Deno.makeTempDir({ prefix: "baton-claims-" });
-  const dropIns = new DropIns({ log: () => SILENT });
-  try {
-    for (const [name, text] of Object.entries(files)) await Deno.writeTextFile(join(dir, `${name}.ts`), text);
-    await use(pluginLoader({ builtIns, dropInDirs: [dir], load: dropIns.load }));
-  } finally {
-    await dropIns.close();
-    await Deno.remove(dir, { recursive: true });
-  }
+function withDropIns(files: Readonly<Record<string, string>>, use: (loader: typeof load) => Promise<void>) {
+  return inDirectory(async (dir) => {
+    const dropIns = new DropIns({ log: () => SILENT });
+    try {
+      for (const [name, text] of Object.entries(files)) await Deno.writeTextFile(join(dir, `${name}.ts`), text);
+      await use(pluginLoader({ builtIns, dropInDirs: [dir], load: dropIns.load }));
+    } finally {
+      await dropIns.close();
+    }
+  });
 }
 
 const dropIn = (claims: string) =>
@@ -296,8 +297,7 @@ Deno.test({
   name: "claims: OCF agents claim what their meta-data calls unique, and what is known of them",
   ignore: Deno.build.os === "windows",
   async fn(t) {
-    const root = await Deno.makeTempDir({ prefix: "baton-ocf-" });
-    try {
+    await inDirectory(async (root) => {
       const dir = join(root, "resource.d", "heartbeat");
       await Deno.mkdir(dir, { recursive: true });
       const agents = {
@@ -329,8 +329,6 @@ Deno.test({
         loader,
       );
       await wording(t, problems);
-    } finally {
-      await Deno.remove(root, { recursive: true });
-    }
+    });
   },
 });

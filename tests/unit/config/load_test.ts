@@ -3,20 +3,18 @@ import { join } from "node:path";
 import { MAX_FILE_BYTES } from "../../../core/config/document.ts";
 import { defaultStateDir, loadConfig } from "../../../core/config/load.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { fakeLoader, yaml } from "./fakes.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
 
-async function withFile(content: Uint8Array | string, use: (path: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir();
-  try {
+function withFile(content: Uint8Array | string, use: (path: string) => Promise<void>): Promise<void> {
+  return inDirectory(async (directory) => {
     const path = join(directory, "cluster.yaml");
     await Deno.writeFile(path, typeof content === "string" ? new TextEncoder().encode(content) : content);
     await use(path);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 /** Returns the error messages from loading a file, with its path replaced by `FILE`. */

@@ -4,6 +4,7 @@ import type { AgentView } from "../../../core/agent/agent.ts";
 import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 import type { DescribedProblem } from "../../../core/messages/problems/describe.ts";
 import { authorized, tokenPath, writeToken } from "../../../core/http/tokens.ts";
+import { inDirectory } from "../../kit/directory.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, operationsOf, readFrom, TOKEN } from "./endpoint.ts";
 
@@ -173,9 +174,8 @@ Deno.test("an error while building the view is a 500", async () => {
   assert.deepEqual([response.status, await response.json()], [500, { error: "oh no (explain 99)" }]);
 });
 
-Deno.test("each run has a token of its own, which only its account can read", async () => {
-  const dir = await Deno.makeTempDir();
-  try {
+Deno.test("each run has a token of its own, which only its account can read", () =>
+  inDirectory(async (dir) => {
     const path = tokenPath(dir);
     assert.equal(path, join(dir, "operator.token"));
     const first = await writeToken(dir);
@@ -191,7 +191,4 @@ Deno.test("each run has a token of its own, which only its account can read", as
       assert.equal(authorized(header, second), false);
     }
     await assert.rejects(writeToken(join(dir, "missing")), Deno.errors.NotFound);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { JournalLine, JournalListener } from "../../../core/agent/journal.ts";
 import { EventFeed } from "../../../core/http/event_feed.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
 
 /** Returns an event feed, a function that adds lines to its journal, and clients that collect the text they receive. */
@@ -58,7 +59,7 @@ timerTest("events: a slow client has no queue, and misses nothing", async () => 
   const client = await open();
   for (let count = 1; count <= 3; count++) {
     addLines(count);
-    await new Promise((resolve) => setTimeout(resolve, 150));
+    await sleep(150);
   }
   const texts: (string | undefined)[] = [];
   while (texts.length < 3) texts.push(...textsIn(await client.next()));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
+import { inDirectory } from "../../kit/directory.ts";
 import { TestFinder } from "../../sim/random_mutations/test_finder.ts";
 
 Deno.test("mutants: a file is tested by the tests that reach it, first by those on the same topic, then by the nearest", async () => {
@@ -17,8 +18,7 @@ Deno.test("mutants: a file is tested by the tests that reach it, first by those 
     "tests/integration/environment/room/started.ts": "export const program = Deno.execPath();",
     "tests/e2e/agents/room_test.ts": 'import "../../../core/room/cup_shelf.ts";',
   };
-  const root = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
+  await inDirectory(async (root) => {
     for (const [file, source] of Object.entries(sources)) {
       await Deno.mkdir(join(root, dirname(file)), { recursive: true });
       await Deno.writeTextFile(join(root, file), source);
@@ -35,7 +35,5 @@ Deno.test("mutants: a file is tested by the tests that reach it, first by those 
     assert.deepEqual(tests.filter((test) => judges.runsElsewhere(test)), [
       "tests/integration/environment/room/cup_shelf_test.ts",
     ]);
-  } finally {
-    await Deno.remove(root, { recursive: true });
-  }
+  });
 });

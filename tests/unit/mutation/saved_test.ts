@@ -1,5 +1,6 @@
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
+import { inDirectory } from "../../kit/directory.ts";
 import type { Mutant } from "../../sim/random_mutations/select.ts";
 import { Saved } from "../../sim/random_mutations/saved.ts";
 
@@ -11,9 +12,8 @@ const mutant = (line: number): Mutant => ({
   to: "a > b",
 });
 
-Deno.test("a run resumes from the results of the previous run, even if those end in the middle of a line", async () => {
-  const dir = await Deno.makeTempDir();
-  try {
+Deno.test("a run resumes from the results of the previous run, even if those end in the middle of a line", () =>
+  inDirectory(async (dir) => {
     const path = join(dir, "results");
     const first = await Saved.open(path);
     await first.add(mutant(1), { noticed: true, test: "a test" });
@@ -26,7 +26,4 @@ Deno.test("a run resumes from the results of the previous run, even if those end
     assert.equal(second.outcome({ ...mutant(1), from: "a <= b" }), undefined, "the line has changed");
     await second.add(mutant(3), { noticed: true, test: "another" });
     assert.deepEqual((await Saved.open(path)).outcome(mutant(3)), { noticed: true, test: "another" });
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-});
+  }));

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { BoundedOutput } from "../../../core/os/exec.ts";
+import { sleep } from "../../kit/wait.ts";
 
 Deno.test("output in the pipe is read, even if this process stalls for the whole grace period", async () => {
   const parts = ["all ", "of ", "it"];
   // As with a pipe, each read takes a turn of the event loop.
   const pull = async (pipe: ReadableStreamDefaultController<Uint8Array>) => {
-    await new Promise((resolve) => setTimeout(resolve, 0));
+    await sleep(0);
     const part = parts.shift();
     if (part === undefined) pipe.close();
     else pipe.enqueue(new TextEncoder().encode(part));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { startingFor, trackProgram, watchPrograms } from "../../../core/os/programs.ts";
 import { turnToStart } from "../../../core/os/spawn_pacing.ts";
+import { sleep } from "../../kit/wait.ts";
 
 Deno.test("programs: a dead man's switch is notified of its group's programs, and of those that no other switch covers", async () => {
   const notified: string[] = [];
@@ -38,5 +39,5 @@ Deno.test("programs: of many that start at once, most let a timer go first, and 
   await Promise.all(starts);
   assert.ok(order.indexOf("timer") >= 0 && order.indexOf("timer") <= 24, order.join());
   assert.deepEqual(order.filter((n) => n !== "timer"), Array.from({ length: 100 }, (_, n) => n));
-  await new Promise((resolve) => setTimeout(resolve, 2));
+  await sleep(2);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import fc from "fast-check";
 import { elfEnd, machineOf, peEnd, withoutProgram } from "../../../packaging/executable_format.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 /** A 64-bit ELF file with segments at [offset, size], sections at [type, offset, size], and that many bytes in all. */
 function elf(segments: [number, number][], sections: [number, number, number][], length: number, machine = 62) {
@@ -46,13 +47,12 @@ Deno.test("an incomplete or invalid ELF file has no end offset", () => {
   }
 });
 
-Deno.test("the machine of an executable is read from its header", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-elf-" });
-  const pe = new Uint8Array(256);
-  pe.set([0x4d, 0x5a]);
-  pe[60] = 128;
-  pe.set([0x50, 0x45, 0, 0, 0x64, 0x86], 128);
-  try {
+Deno.test("the machine of an executable is read from its header", () =>
+  inDirectory(async (directory) => {
+    const pe = new Uint8Array(256);
+    pe.set([0x4d, 0x5a]);
+    pe[60] = 128;
+    pe.set([0x50, 0x45, 0, 0, 0x64, 0x86], 128);
     const files: [Uint8Array, string | undefined][] = [
       [elf([], [], 200), "linux-x64"],
       [elf([], [], 200, 183), "linux-arm64"],
@@ -66,10 +66,7 @@ Deno.test("the machine of an executable is read from its header", async () => {
       await Deno.writeFile(join(directory, "file"), bytes);
       assert.equal(await machineOf(join(directory, "file")), expected);
     }
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 /** A 64-bit PE file whose sections have 512 bytes each. The last of several has the resources. */
 function portable(...names: string[]): Uint8Array {

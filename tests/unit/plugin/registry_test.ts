@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Plugin, PluginKind } from "../../../core/plugin/contract.ts";
 import { dropInDirs, PluginError } from "../../../core/plugin/loader.ts";
 import { loadPlugin, type PluginTable, yieldsToDropIn } from "../../../core/plugin/registry.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const builtIns: PluginTable = {
   resource: { "aws-vip": () => import("../../../plugins/aws-vip/resource.ts") },
@@ -22,20 +23,19 @@ const MONITOR = `export default {
 };`;
 
 /** Writes drop-ins, loads a type, and removes them. */
-async function load(files: Record<string, string>, type: string, kind: PluginKind = "monitor"): Promise<Plugin> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-dropins-" });
-  try {
-    for (const [name, text] of Object.entries(files)) {
-      await Deno.mkdir(join(directory, name, ".."), { recursive: true });
-      await Deno.writeTextFile(join(directory, name), text);
+function load(files: Record<string, string>, type: string, kind: PluginKind = "monitor"): Promise<Plugin> {
+  return inDirectory(async (directory) => {
+    try {
+      for (const [name, text] of Object.entries(files)) {
+        await Deno.mkdir(join(directory, name, ".."), { recursive: true });
+        await Deno.writeTextFile(join(directory, name), text);
+      }
+      return await loadPlugin(type, kind, { builtIns, dropInDirs: [directory, join(directory, "second"), "/nowhere"] });
+    } catch (error) {
+      if (error instanceof PluginError) error.message = error.message.replaceAll(directory, "DIR");
+      throw error;
     }
-    return await loadPlugin(type, kind, { builtIns, dropInDirs: [directory, join(directory, "second"), "/nowhere"] });
-  } catch (error) {
-    if (error instanceof PluginError) error.message = error.message.replaceAll(directory, "DIR");
-    throw error;
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 for (const extension of ["ts", "js", "mjs"]) {
@@ -69,9 +69,8 @@ Deno.test("every type that the preview lacked yields to a drop-in, also a future
   assert.ok(!yieldsToDropIn("resource", "service"));
 });
 
-Deno.test("an edited drop-in is reloaded", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-dropins-" });
-  try {
+Deno.test("an edited drop-in is reloaded", () =>
+  inDirectory(async (directory) => {
     const file = join(directory, "mine.js");
     const descriptions: string[] = [];
     for (const [index, message] of ["Old.", "New."].entries()) {
@@ -80,10 +79,7 @@ Deno.test("an edited drop-in is reloaded", async () => {
       descriptions.push((await loadPlugin("mine", "monitor", { builtIns, dropInDirs: [directory] })).description);
     }
     assert.deepEqual(descriptions, ["Old.", "New."]);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 const withMember = (member: string, value: string) => MONITOR.replace(/};$/, `  ${member}: ${value},\n};`);
 const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] = [

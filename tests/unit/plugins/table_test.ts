@@ -11,6 +11,7 @@ import awsAz from "../../../plugins/aws-az.ts";
 import port443 from "../../../examples/plugins/port443.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { createBench, ZONE } from "../../integration/conformance/bench.ts";
+import { inDirectory } from "../../kit/directory.ts";
 
 const PLUGINS = fileURLToPath(new URL("../../../plugins/", import.meta.url));
 const KINDS: PluginKind[] = ["resource", "monitor", "quorum", "fence"];
@@ -52,16 +53,12 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
   }
 });
 
-Deno.test("the example loads as a drop-in without any other file", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-example-" });
-  try {
+Deno.test("the example loads as a drop-in without any other file", () =>
+  inDirectory(async (directory) => {
     await Deno.copyFile(join(PLUGINS, "../examples/plugins/port443.ts"), join(directory, "port443.ts"));
     const loaded = await loadPlugin("port443", "monitor", { builtIns, dropInDirs: [directory] });
     assert.equal(loaded.description, port443.description);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 Deno.test("the example asks the region's endpoint: normal, error and unknown", async () => {
   await using bench = await createBench();

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { Observer } from "../../../sandbox/demo/observer.ts";
+import { sleep } from "../../kit/wait.ts";
 import { timerTest } from "../fake_clock.ts";
-
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 timerTest("demo: the longest outage counts, and a late observer has seen none", async (clock) => {
   let up = true;
@@ -16,16 +15,16 @@ timerTest("demo: the longest outage counts, and a late observer has seen none", 
   });
   const isDown = async (ms: number) => {
     up = false;
-    await pause(ms);
+    await sleep(ms);
     up = true;
-    await pause(50);
+    await sleep(50);
   };
   observer.start();
   try {
-    await pause(50);
+    await sleep(50);
     // The observer does not run meanwhile.
     clock.jump(150);
-    await pause(50);
+    await sleep(50);
     assert.equal(observer.takeLongest(), null);
     await isDown(300);
     await isDown(60);

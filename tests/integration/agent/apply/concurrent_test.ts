@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Busy, PrepareLock } from "../../../../core/features/apply/prepare_lock.ts";
+import { sleep } from "../../../kit/wait.ts";
 import { fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../kit/wording.ts";
@@ -16,7 +17,7 @@ Deno.test("concurrent applies on several servers: exactly one wins everywhere, a
       const applying = servers.slice(0, round % 2 === 0 ? 2 : 3);
       const results = await Promise.allSettled(applying.map(async ({ coordinator, name }, at) => {
         // Vary which server goes first.
-        await new Promise((resolve) => setTimeout(resolve, Math.random() * 10));
+        await sleep(Math.random() * 10);
         return await coordinator.apply(request(at + 2, name), AbortSignal.timeout(20_000));
       }));
       const won = results.flatMap((result, at) => result.status === "fulfilled" ? [at] : []);

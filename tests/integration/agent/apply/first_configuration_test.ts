@@ -1,9 +1,9 @@
 /** A server commits to its first configuration as soon as it sees a quorum. */
 import assert from "node:assert/strict";
-import { until } from "../../../kit/wait.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 import { fileWith, withServers } from "./servers.ts";
 
-const turn = () => new Promise((resolve) => setTimeout(resolve));
+const turn = () => sleep(0);
 
 Deno.test("first configuration: the step that gains quorum stores it, even right after a periodic check", () =>
   withServers(async ([server]) => {

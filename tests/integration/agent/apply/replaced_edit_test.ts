@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { refuseReplacedEdit, unappliedEdit } from "../../../../core/features/apply/reload.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 
-Deno.test("reload: it fails if its own edit was set aside, but not for an older one", async () => {
-  const directory = await Deno.makeTempDir(), path = `${directory}/cluster.yaml`;
-  const [applied, edited] = ["applied", "edited"].map((name) => `cluster: ${name}\nstate: state\n`);
-  try {
+Deno.test("reload: it fails if its own edit was set aside, but not for an older one", () =>
+  inDirectory(async (directory) => {
+    const path = `${directory}/cluster.yaml`;
+    const [applied, edited] = ["applied", "edited"].map((name) => `cluster: ${name}\nstate: state\n`);
     assert.equal(await unappliedEdit(path), undefined, "a missing file");
     await Deno.mkdir(`${directory}/state`, { mode: 0o700 });
     await Deno.writeTextFile(path, applied, { mode: 0o600 });
@@ -18,7 +19,4 @@ Deno.test("reload: it fails if its own edit was set aside, but not for an older 
     await assert.rejects(refuseReplacedEdit(path, edited, "alice"), /set-aside\.yaml/);
     await refuseReplacedEdit(path, applied, "alice");
     await refuseReplacedEdit(path, undefined, "alice");
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));

@@ -10,6 +10,7 @@ import { S3Objects } from "../../../../core/aws/s3_client.ts";
 import { causesOf, meaningOf } from "../../../../core/explain/codes.ts";
 import { Fault } from "../../../../core/base/fault.ts";
 import type { Sandbox } from "../../../../sandbox/mod.ts";
+import { until } from "../../../kit/wait.ts";
 import { faultOf, withBench } from "../../aws/helpers.ts";
 import { withEnv } from "../variables.ts";
 import { wordingOf } from "../../../kit/wording.ts";
@@ -80,7 +81,7 @@ Deno.test(
       sandbox.imds("server1").mode = "silent";
       const given = new AbortController();
       const call = faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal: given.signal }));
-      while (sandbox.imds("server1").requests.size === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+      await until("a request arrives", () => sandbox.imds("server1").requests.size > 0, { everyMs: 5 });
       given.abort(new Fault(99, "the agent stops"));
       assert.match((await call).message, /the agent stops/);
     }, { env: {} }),

@@ -20,6 +20,7 @@ import {
   proxySettings,
 } from "../../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../../core/base/fault.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 import { type Bench, faultOf, withBench } from "../../aws/helpers.ts";
 import { certificates } from "../../plugins/certificates.ts";
 import { withEnv } from "../variables.ts";
@@ -191,31 +192,30 @@ Deno.test("the fault for an empty or missing CA file names the file and the sett
     });
   }));
 
-Deno.test("a store on localhost bypasses the proxy, but still uses the private CA", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-straight-" });
-  const { cert, key } = await certificates(directory);
-  const answer = () => new Response("text", { headers: { ETag: '"1"' } });
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, cert, key, onListen: () => {} }, answer);
-  try {
-    const env = {
-      ...NO_PROXY_VARIABLES,
-      AWS_ACCESS_KEY_ID: "a",
-      AWS_SECRET_ACCESS_KEY: "b",
-      AWS_CONFIG_FILE: "/dev/null",
-    };
-    await withEnv({ ...env, AWS_SHARED_CREDENTIALS_FILE: "/dev/null" }, async () => {
-      const way = { proxy: "http://127.0.0.1:1", caBundle: join(directory, "ca.pem") };
-      const endpoint = `https://localhost:${server.addr.port}`;
-      const s3 = new S3Objects("votes", { region: "ap-northeast-1", endpoint, imds: createImds(), way });
-      for (let round = 0; round < 2; round++) {
-        assert.deepEqual(await s3.get("k", new AbortController().signal), { etag: '"1"', text: "text" });
-      }
-    });
-  } finally {
-    await server.shutdown();
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+Deno.test("a store on localhost bypasses the proxy, but still uses the private CA", () =>
+  inDirectory(async (directory) => {
+    const { cert, key } = await certificates(directory);
+    const answer = () => new Response("text", { headers: { ETag: '"1"' } });
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, cert, key, onListen: () => {} }, answer);
+    try {
+      const env = {
+        ...NO_PROXY_VARIABLES,
+        AWS_ACCESS_KEY_ID: "a",
+        AWS_SECRET_ACCESS_KEY: "b",
+        AWS_CONFIG_FILE: "/dev/null",
+      };
+      await withEnv({ ...env, AWS_SHARED_CREDENTIALS_FILE: "/dev/null" }, async () => {
+        const way = { proxy: "http://127.0.0.1:1", caBundle: join(directory, "ca.pem") };
+        const endpoint = `https://localhost:${server.addr.port}`;
+        const s3 = new S3Objects("votes", { region: "ap-northeast-1", endpoint, imds: createImds(), way });
+        for (let round = 0; round < 2; round++) {
+          assert.deepEqual(await s3.get("k", new AbortController().signal), { etag: '"1"', text: "text" });
+        }
+      });
+    } finally {
+      await server.shutdown();
+    }
+  }));
 
 Deno.test("the proxy is bypassed for exceptions with and without a port, for localhost and for the metadata service", async (t) => {
   const table: [exceptions: string, host: string, port: number, direct: boolean][] = [

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../../core/base/fault.ts";
+import { sleep } from "../../../kit/wait.ts";
 import { faultOf, withBench } from "../../aws/helpers.ts";
 import { Stopwatch } from "../../../unit/stopwatch.ts";
 
@@ -32,7 +33,7 @@ Deno.test("aborting a call during the region lookup ends it at once", () =>
     const stop = new AbortController();
     const watch = new Stopwatch();
     const call = faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal: stop.signal }));
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     stop.abort(new Fault(99, "the agent stops"));
     const fault = await call;
     assert.ok(watch.ownMs < 250, `${watch.ownMs} ms`);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { main } from "../../../../core/app/main.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 import { lacks, succeeds } from "../../../kit/needs.ts";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
@@ -47,9 +48,8 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
   Deno.test({
     name: `completion in ${shell}: commands, groups and servers of a file, options, and files where a file is meant`,
     ignore: lacks(`completion in ${shell}`, program, here),
-    fn: async () => {
-      const directory = await Deno.makeTempDir({ prefix: "baton-shell-" });
-      try {
+    fn: () =>
+      inDirectory(async (directory) => {
         await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE);
         const baton = join(directory, "baton");
         await Deno.writeTextFile(
@@ -76,10 +76,7 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
         assert.deepEqual(await of("suspend", "w"), ["web"]);
         assert.deepEqual(await of("drain", "server1", "--f"), ["--force"]);
         assert.deepEqual(await of("apply", "clu"), [FILES[shell] ?? ""]);
-      } finally {
-        await Deno.remove(directory, { recursive: true });
-      }
-    },
+      }),
   });
 }
 

@@ -8,11 +8,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 // Import the SDK before any call's deadline starts: on a busy machine, loading it takes longer than the call timeout.
 import "../../../../core/aws/sdk.ts";
-import { Agent } from "../../../../core/agent/agent.ts";
+import type { Agent } from "../../../../core/agent/agent.ts";
 import type { Status } from "../../../../core/cli/agent_client.ts";
 import { renderExplanation } from "../../../../core/cli/explain.ts";
 import { renderDetails } from "../../../../core/cli/status/details.ts";
-import { EXTENSIONS } from "../../../../core/features/registry.ts";
 import { reportOf } from "../../../../core/status/report.ts";
 import { renderReport } from "../../../../core/status/text.ts";
 import { styleFor } from "../../../../core/base/style.ts";
@@ -21,30 +20,25 @@ import { loadConfig } from "../../../../core/config/load.ts";
 import type { Explanation } from "../../../../core/explain/explanation.ts";
 import { explainName } from "../../../../core/explain/subject.ts";
 import type { Nic } from "../../../../core/os/machine_state.ts";
-import type { DeadMansSwitch } from "../../../../core/os/os.ts";
-import { SimulatedOs } from "../../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../../plugins/mod.ts";
 import { eipTopology, type Sandbox, startSandbox, type Topology, vipTopology } from "../../../../sandbox/mod.ts";
-import { freePorts, idleSwitch, quiet } from "../../../unit/agent/helpers.ts";
-import { removeDirectory } from "../../../../sandbox/demo/remove_directory.ts";
+import { freePorts } from "../../../unit/agent/helpers.ts";
 import { setEnv } from "../variables.ts";
 import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
+import { until } from "../../../kit/wait.ts";
+import { Machine as OwnMachine, startOwnAgent, withAgents } from "../../agent/own_agents.ts";
 
 const SELF = "server1";
 /** Far longer than any wait should take. */
 const WAIT_TIMEOUT_MS = 120_000;
 
 /** A machine without a real dead man's switch, whose interfaces a test may change. */
-export class Machine extends SimulatedOs {
+export class Machine extends OwnMachine {
   /** A hook that replaces the list of network interfaces. */
   overrideNics: (nics: Nic[], signal: AbortSignal) => Nic[] | Promise<Nic[]> = (nics) => nics;
 
   override async nics(signal: AbortSignal): Promise<Nic[]> {
     return await this.overrideNics(await super.nics(signal), signal);
-  }
-
-  override deadMansSwitch(): Promise<DeadMansSwitch> {
-    return idleSwitch();
   }
 }
 
@@ -110,46 +104,38 @@ function group(name: string, options: string, monitor: string): string {
 }
 
 /** Runs `work` on a bench, and cleans up. */
-export async function onGuide(setting: GuideSetting, work: (bench: GuideBench) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const sandbox = await startSandbox(setting.topology);
-  const restore = setEnv({ ...sandbox.env(SELF), ...setting.env });
-  let agent: Agent | undefined;
-  try {
-    const [self] = setting.topology.servers;
-    await Deno.mkdir(join(dir, "nics", "eth0", "addresses"), { recursive: true });
-    await Deno.writeTextFile(join(dir, "nics", "eth0", "mac"), self!.mac);
-    const [port] = freePorts(1);
-    const path = join(dir, "cluster.yaml");
-    await Deno.writeTextFile(
-      path,
-      `cluster: c\nstate: state\nemergencyStop: stop-service\ntiming: { detection: 1500ms }\n` +
-        `aws: { timeout: ${setting.expectsTimeout ? "400ms" : "10s"} }\n` +
-        `servers: { ${SELF}: { interconnect: "127.0.0.1:${port}" } }\n${setting.yaml}\n`,
-    );
-    const machine = new Machine(dir, () => {});
-    setting.prepare?.({ sandbox, machine });
-    const config = await loadConfig(path, { plugins: pluginLoader({ builtIns, dropInDirs: [] }), server: SELF });
-    const key = new TextEncoder().encode("k".repeat(64));
-    agent = await Agent.start({
-      extensions: EXTENSIONS,
-      config,
-      server: SELF,
-      keys: new KeyRing([key]),
-      os: machine,
-      onJournal: () => {},
-      log: () => quiet,
-    });
-    await work(benchOf(agent, sandbox, machine));
-  } finally {
-    agent?.request({ op: "leave", by: "test" });
-    const late = setTimeout(() => agent?.abandon("the test is over"), 3_000);
-    await agent?.settled();
-    clearTimeout(late);
-    await sandbox.close();
-    restore();
-    await removeDirectory(dir);
-  }
+export function onGuide(setting: GuideSetting, work: (bench: GuideBench) => Promise<void>): Promise<void> {
+  return withAgents(async (dir) => {
+    const sandbox = await startSandbox(setting.topology);
+    const restore = setEnv({ ...sandbox.env(SELF), ...setting.env });
+    let agent: Agent | undefined;
+    try {
+      const [self] = setting.topology.servers;
+      await Deno.mkdir(join(dir, "nics", "eth0", "addresses"), { recursive: true });
+      await Deno.writeTextFile(join(dir, "nics", "eth0", "mac"), self!.mac);
+      const [port] = freePorts(1);
+      const path = join(dir, "cluster.yaml");
+      await Deno.writeTextFile(
+        path,
+        `cluster: c\nstate: state\nemergencyStop: stop-service\ntiming: { detection: 1500ms }\n` +
+          `aws: { timeout: ${setting.expectsTimeout ? "400ms" : "10s"} }\n` +
+          `servers: { ${SELF}: { interconnect: "127.0.0.1:${port}" } }\n${setting.yaml}\n`,
+      );
+      const machine = new Machine(dir, () => {});
+      setting.prepare?.({ sandbox, machine });
+      const config = await loadConfig(path, { plugins: pluginLoader({ builtIns, dropInDirs: [] }), server: SELF });
+      const key = new TextEncoder().encode("k".repeat(64));
+      agent = await startOwnAgent({ config, server: SELF, keys: new KeyRing([key]), os: machine });
+      await work(benchOf(agent, sandbox, machine));
+    } finally {
+      agent?.request({ op: "leave", by: "test" });
+      const late = setTimeout(() => agent?.abandon("the test is over"), 3_000);
+      await agent?.settled();
+      clearTimeout(late);
+      await sandbox.close();
+      restore();
+    }
+  });
 }
 
 function benchOf(agent: Agent, sandbox: Sandbox, machine: Machine): GuideBench {
@@ -165,31 +151,25 @@ function benchOf(agent: Agent, sandbox: Sandbox, machine: Machine): GuideBench {
     return found;
   };
   const explain = (name: string) => renderExplanation(explanation(name), style);
-  const until = async (what: string, met: () => boolean) => {
-    for (const startedMs = performance.now(); !met();) {
-      if (performance.now() - startedMs > WAIT_TIMEOUT_MS) {
-        const names = ["failover1", "awsvip1", "awsvipw1", "awseip1", "awseipw1", "awsazw1"];
-        const explanations = names.flatMap((name) => explainName(agent.view(), name, Date.now())).map((each) =>
-          renderExplanation(each, style)
-        );
-        assert.fail(`not within ${WAIT_TIMEOUT_MS} ms: ${what}\n${explanations.join("\n\n")}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  };
+  const describeFailure = () =>
+    ["failover1", "awsvip1", "awsvipw1", "awseip1", "awseipw1", "awsazw1"]
+      .flatMap((name) => explainName(agent.view(), name, Date.now()))
+      .map((each) => renderExplanation(each, style)).join("\n\n");
+  const wait = { withinMs: WAIT_TIMEOUT_MS, everyMs: 20, describeFailure };
   return {
     sandbox,
     machine,
     status,
     explain,
     explanation,
-    until,
+    until: async (what, met) => void await until(what, met, wait),
     async shows(name, message) {
       // Explanations are wrapped; a message is one line in the wide status.
       const flat = () => explain(name).replace(/\s+/g, " ");
       await until(
         `${name} shows ${message}`,
         () => message.test(shown()) && message.test(flat()),
+        wait,
       );
       return flat();
     },

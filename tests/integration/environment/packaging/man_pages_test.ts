@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { COMMANDS, TASKS } from "../../../../core/app/commands.ts";
 import { writeManPages } from "../../../../packaging/man_pages.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 import { lacks, succeeds } from "../../../kit/needs.ts";
 
 const here = await succeeds("groff", "--version");
@@ -10,9 +11,8 @@ const here = await succeeds("groff", "--version");
 Deno.test({
   name: "manual pages: one for each command, without a warning, and with the text of its help",
   ignore: lacks("manual pages", "groff", here),
-  fn: async () => {
-    const directory = await Deno.makeTempDir({ prefix: "baton-man-" });
-    try {
+  fn: () =>
+    inDirectory(async (directory) => {
       const pages = await writeManPages(directory, TASKS, "1.2.3");
       assert.equal(pages.length, COMMANDS.length + 1);
       for (const page of pages) {
@@ -26,8 +26,5 @@ Deno.test({
         const plain = text.replace(/.\x08/g, "").replace(/[‐−]/g, "-").replace(/\s+/g, " ");
         for (const line of help.split("\n")) assert.ok(plain.includes(line.trim().replace(/\s+/g, " ")), line);
       }
-    } finally {
-      await Deno.remove(directory, { recursive: true });
-    }
-  },
+    }),
 });

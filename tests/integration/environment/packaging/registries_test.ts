@@ -3,11 +3,11 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { withEnv } from "../variables.ts";
 import { cached, sha256Of } from "../../../../packaging/registries.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 
 /** Puts a fake npm client first on the PATH. It "downloads" a prepared archive, or fails. */
-async function withNpm(script: string, work: (directory: string, sha256: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-npm-" });
-  try {
+function withNpm(script: string, work: (directory: string, sha256: string) => Promise<void>): Promise<void> {
+  return inDirectory(async (directory) => {
     const [bin, into] = [join(directory, "bin"), join(directory, "into")];
     for (const path of [bin, into, join(directory, "package")]) await Deno.mkdir(path);
     await Deno.writeTextFile(join(directory, "package", "tool"), "the tool");
@@ -17,9 +17,7 @@ async function withNpm(script: string, work: (directory: string, sha256: string)
     await Deno.writeTextFile(join(bin, "npm"), `#!/bin/sh\n${script.replaceAll("READY", packed)}\n`, { mode: 0o755 });
     const sha256 = await sha256Of(packed);
     await withEnv({ PATH: `${bin}:${Deno.env.get("PATH")}`, XDG_CACHE_HOME: into }, () => work(into, sha256));
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 const FROM = { spec: "tool@1.2.3", path: "package/tool" };

@@ -3,27 +3,27 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { importsTypeScript, stripTypes } from "../../../../core/plugin/strip_types.ts";
 import { importedFiles, importStripped } from "../../../../core/plugin/stripped_copy.ts";
+import { inDirectory } from "../../../kit/directory.ts";
 import { withEnv } from "../variables.ts";
 
 /**
  * Writes the files, imports the first through a type-stripped copy (for runtimes without TypeScript), and cleans up.
  */
-async function load(files: Record<string, string>): Promise<{ module: Record<string, unknown>; directory: string }> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-strip-" });
-  try {
-    for (const [name, text] of Object.entries(files)) {
-      await Deno.mkdir(join(directory, name, ".."), { recursive: true });
-      await Deno.writeTextFile(join(directory, name), text);
+function load(files: Record<string, string>): Promise<{ module: Record<string, unknown>; directory: string }> {
+  return inDirectory(async (directory) => {
+    try {
+      for (const [name, text] of Object.entries(files)) {
+        await Deno.mkdir(join(directory, name, ".."), { recursive: true });
+        await Deno.writeTextFile(join(directory, name), text);
+      }
+      const url = pathToFileURL(join(directory, Object.keys(files)[0]!));
+      url.searchParams.set("modified", "1");
+      return { module: await importStripped(url), directory };
+    } catch (error) {
+      if (error instanceof Error) error.message = error.message.replaceAll(pathToFileURL(directory).href, "DIR");
+      throw error;
     }
-    const url = pathToFileURL(join(directory, Object.keys(files)[0]!));
-    url.searchParams.set("modified", "1");
-    return { module: await importStripped(url), directory };
-  } catch (error) {
-    if (error instanceof Error) error.message = error.message.replaceAll(pathToFileURL(directory).href, "DIR");
-    throw error;
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  });
 }
 
 Deno.test("only compiled executables before Deno 2.8.2 need type stripping", () => {
@@ -128,28 +128,23 @@ Deno.test("stripping keeps every line and column", async () => {
   for (const word of ["function", "return", "a.a"]) assert.equal(code.indexOf(word), source.indexOf(word));
 });
 
-Deno.test("no temporary files remain, and an import of a whole project is refused", async () => {
-  const directory = await Deno.makeTempDir({ prefix: "baton-strip-tmp-" });
-  const files = { "a.ts": "export default 1 as number;", "b.ts": "export default = 1;" };
-  const many = Array.from({ length: 201 }, (_, at) => [`m${at}.ts`, `export * from "./m${at + 1}.ts";`]);
-  try {
+Deno.test("no temporary files remain, and an import of a whole project is refused", () =>
+  inDirectory(async (directory) => {
+    const files = { "a.ts": "export default 1 as number;", "b.ts": "export default = 1;" };
+    const many = Array.from({ length: 201 }, (_, at) => [`m${at}.ts`, `export * from "./m${at + 1}.ts";`]);
     await withEnv({ TMPDIR: directory }, async () => {
       await load(files);
       await assert.rejects(load({ "b.ts": files["b.ts"] }));
       await assert.rejects(load(Object.fromEntries(many)), /imports more than 200 files/);
     });
     assert.deepEqual([...Deno.readDirSync(directory)], []);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-});
+  }));
 
 Deno.test({
   name: "a drop-in's imports are found without its host process, and a pipe among them does not block",
   ignore: Deno.build.os === "windows",
-  fn: async () => {
-    const directory = await Deno.makeTempDir({ prefix: "baton-strip-" });
-    try {
+  fn: () =>
+    inDirectory(async (directory) => {
       const [first, pipe, more] = ["a.js", "pipe.js", "b.js"].map((name) => join(directory, name)) as [
         string,
         string,
@@ -162,8 +157,5 @@ Deno.test({
       const late = new Promise((resolve) => timer = setTimeout(resolve, 20_000, "nothing"));
       assert.deepEqual(await Promise.race([importedFiles(first), late]), [first, pipe, more]);
       clearTimeout(timer);
-    } finally {
-      await Deno.remove(directory, { recursive: true });
-    }
-  },
+    }),
 });

@@ -3,6 +3,7 @@ import type { CopyLook } from "../../../../core/plugin/mirrored.ts";
 import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
+import { sleep } from "../../../kit/wait.ts";
 import { timerTest } from "../../fake_clock.ts";
 import { DIRECTORY, FakeMirrorServer } from "./fake_server.ts";
 
@@ -83,7 +84,7 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command re
 });
 
 timerTest("drbd: only the named server discards its writes, and not while it uses them", async () => {
-  const byTimer = () => new Promise((resolve) => setTimeout(resolve));
+  const byTimer = () => sleep(0);
   const [CUT, GIVE_UP] = ["drbdadm disconnect --force md", "drbdadm connect --discard-my-data md"];
   for (const [victim, expected] of [["server1", [CUT, GIVE_UP]], ["server2", ["drbdadm adjust md"]]] as const) {
     const server = new FakeMirrorServer();
@@ -161,7 +162,7 @@ Deno.test("drbd: no remedy of a failed mount makes a file system", async () => {
 timerTest("drbd: a replacement takes the free node id, and create fails if it does not connect", async () => {
   const server = blank();
   server.version = "9.3.3";
-  server.delay = () => new Promise((resolve) => setTimeout(resolve, 1));
+  server.delay = () => sleep(1);
   server.setState({ connection: "Connecting" });
   server.handlers["drbdadm disconnect --force md"] = () => server.setState({ connection: "StandAlone" });
   server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "Inconsistent", connection: "Connecting" });
