@@ -13,6 +13,8 @@ import { createOs } from "../core/os/mod.ts";
 import { createContext } from "../core/plugin/context.ts";
 import type { MonitorPlugin } from "../core/plugin/contract.ts";
 import { DEFAULT_SETTINGS } from "../core/plugin/settings.ts";
+import { inDirectory } from "../tests/kit/directory.ts";
+import { sleep } from "../tests/kit/wait.ts";
 
 const INTERVAL_MS = 1_000;
 const HEARTBEAT_MS = 200;
@@ -35,8 +37,7 @@ function spread(times: number[]): string {
   return `p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, max ${at(1)} ms (${sorted.length})`;
 }
 
-async function measure(count: number, seconds: number, host: string | undefined): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "baton-bench-" });
+async function measure(count: number, seconds: number, host: string | undefined, directory: string): Promise<void> {
   const quiet = { debug: () => {}, info: () => {}, warn: () => {} };
   const dropIns = new DropIns({
     log: () => quiet,
@@ -62,7 +63,6 @@ async function measure(count: number, seconds: number, host: string | undefined)
     listener.close();
     await accepting;
     await dropIns.close();
-    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -82,7 +82,7 @@ async function run(plugins: MonitorPlugin[], seconds: number, port: number, drop
   await Promise.all(plugins.map(async (plugin, index) => {
     let dueMs = performance.now() + index * INTERVAL_MS / plugins.length;
     while (dueMs < untilMs) {
-      await new Promise((resolve) => setTimeout(resolve, Math.max(0, dueMs - performance.now())));
+      await sleep(dueMs - performance.now());
       const startedMs = performance.now();
       starts.push(startedMs - dueMs);
       const signal = AbortSignal.timeout(5_000);
@@ -124,5 +124,5 @@ if (import.meta.main) {
       host: { type: "string" },
     },
   });
-  await measure(Number(values.count), Number(values.seconds), values.host);
+  await inDirectory((directory) => measure(Number(values.count), Number(values.seconds), values.host, directory));
 }

@@ -6,6 +6,7 @@ import { taskOptions } from "../sandbox/demo/task_options.ts";
 import { buildExecutable } from "../tests/e2e/build/executable.ts";
 import { pythonEnv } from "../tests/interop/independent/python_env.ts";
 import { signalTo } from "../tests/kit/commands.ts";
+import { inDirectory } from "../tests/kit/directory.ts";
 import { AWS } from "../tests/lab/network/kinds.ts";
 import { Network, removeNamespaces } from "../tests/lab/network/network.ts";
 import { ensureTools, whyUnsupported } from "../tests/kit/tools.ts";
@@ -78,7 +79,7 @@ interface InnerOptions {
   executable: string;
 }
 
-/** Creates the network, runs this program again inside it, and cleans up. */
+/** Checks the options and installs the tools, before the measurements. */
 async function outside(): Promise<number> {
   const unknown = parts.find((part) => !Object.hasOwn(PARTS, part));
   const wrong =
@@ -97,12 +98,13 @@ async function outside(): Promise<number> {
   // In the namespace nothing can be downloaded.
   if (parts.includes("peers")) await pythonEnv();
   await ensureTools(parts.includes("peers") || parts.includes("subsecond") ? PEER_TOOLS : undefined);
+  return await inDirectory(runInNetwork);
+}
+
+/** Creates the network, runs this program again inside it, and cleans up. */
+async function runInNetwork(directory: string): Promise<number> {
   await using stack = new AsyncDisposableStack();
   const built = stack.adopt(await buildExecutable(), (built) => built.remove());
-  const directory = stack.adopt(
-    await Deno.makeTempDir({ prefix: "baton-bench-" }),
-    (path) => Deno.remove(path, { recursive: true }),
-  );
   const prefix = stack.adopt(`bench${Deno.pid}x`, removeNamespaces);
   const network = await Network.make(prefix, HOSTS);
   const order: InnerOptions = {

@@ -8,6 +8,7 @@
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
+import { inDirectory } from "../../tests/kit/directory.ts";
 import { sleep } from "../../tests/kit/wait.ts";
 import type { Episode } from "../../tests/lab/network/random_faults/episode.ts";
 import type { LocalAgent } from "../measure/local_agent.ts";
@@ -33,10 +34,12 @@ const WATCHED = {
 type Sample = Record<keyof typeof WATCHED, number>;
 
 /** Runs for two hours, and samples each agent every minute. */
-export async function soak({ executable, report, minutes = 120 }: Bench): Promise<void> {
+export function soak(bench: Bench): Promise<void> {
+  return inDirectory((directory) => soakIn(directory, bench));
+}
+
+async function soakIn(directory: string, { executable, report, minutes = 120 }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
-  const directory = await Deno.makeTempDir({ prefix: "baton-soak-" });
-  stack.defer(() => Deno.remove(directory, { recursive: true }));
   const clusters = new Map([
     ["moves", await startTrio(stack, executable, "fast")],
     [`moves, Deno ${Deno.version.deno}`, await startTrio(stack, await onThisDeno(stack), "fast")],

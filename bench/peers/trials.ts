@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { Client } from "../../tests/lab/network/client.ts";
+import { ProbeClient } from "../../tests/lab/network/client.ts";
 import { nowMs, signalTo } from "../../tests/kit/commands.ts";
-import { happensWithin, sleep } from "../../tests/kit/wait.ts";
+import { sleep, until } from "../../tests/kit/wait.ts";
 import { RouteMirror } from "../../tests/lab/network/routes.ts";
 import { APP_PORT } from "../../tests/lab/network/server.ts";
 import { usageDuring } from "../measure/usage.ts";
@@ -46,27 +46,23 @@ export class Trials implements AsyncDisposable {
   async inject(fault: Fault, phase: number): Promise<number> {
     const { contender, testbed: { network } } = this;
     await this.#await("is ready", () => contender.isReady(), 250);
-    const client = new Client(network, APP_PORT);
+    await using client = new ProbeClient(network, APP_PORT);
     client.start(contender.vip, []);
-    try {
-      await this.#await("answers", () => client.latest(nowMs(), 100) !== undefined);
-      const activeServer = client.latest(nowMs(), WAIT_MS)!;
-      const { intervalMs } = contender;
-      const sentMs = await this.#nextHeartbeatMs(activeServer);
-      await sleep((2 + phase) * intervalMs - (Date.now() - sentMs) % intervalMs);
-      const startMs = nowMs();
-      if (fault === "power loss") await network.powerOff(activeServer);
-      else if (fault === "kill -9") signalTo(this.#pids.get(activeServer)!, "SIGKILL");
-      else await contender.move(activeServer, contender.servers.find((server) => server !== activeServer)!);
-      await this.#await("has taken over", () => client.firstOtherMs(activeServer, startMs) !== null);
-      const outageMs = client.outageMs(startMs, startMs + client.firstOtherMs(activeServer, startMs)!);
-      await network.powerOff(activeServer);
-      await network.powerOn(activeServer);
-      await this.#boot(activeServer);
-      return outageMs;
-    } finally {
-      await client.stop();
-    }
+    await this.#await("answers", () => client.latest(nowMs(), 100) !== undefined);
+    const activeServer = client.latest(nowMs(), WAIT_MS)!;
+    const { intervalMs } = contender;
+    const sentMs = await this.#nextHeartbeatMs(activeServer);
+    await sleep((2 + phase) * intervalMs - (Date.now() - sentMs) % intervalMs);
+    const startMs = nowMs();
+    if (fault === "power loss") await network.powerOff(activeServer);
+    else if (fault === "kill -9") signalTo(this.#pids.get(activeServer)!, "SIGKILL");
+    else await contender.move(activeServer, contender.servers.find((server) => server !== activeServer)!);
+    await this.#await("has taken over", () => client.firstOtherMs(activeServer, startMs) !== null);
+    const outageMs = client.outageMs(startMs, startMs + client.firstOtherMs(activeServer, startMs)!);
+    await network.powerOff(activeServer);
+    await network.powerOn(activeServer);
+    await this.#boot(activeServer);
+    return outageMs;
   }
 
   /** Returns the highest usage of its processes on any server, over `ms` in which nothing happens. */
@@ -98,10 +94,10 @@ export class Trials implements AsyncDisposable {
     this.#pids.set(server, await this.contender.start(server));
   }
 
-  async #await(what: string, isTrue: () => boolean | Promise<boolean>, everyMs?: number): Promise<void> {
-    if (await happensWithin(WAIT_MS, isTrue, everyMs)) return;
-    const logs = await Promise.all(this.contender.servers.map((server) => this.testbed.log(server)));
-    throw new Error(`not in time: ${this.contender.name} ${what}\n${logs.join("\n")}`);
+  async #await(what: string, isTrue: () => boolean | Promise<boolean>, everyMs = 20): Promise<void> {
+    const { name, servers } = this.contender;
+    const describeFailure = async () => (await Promise.all(servers.map((one) => this.testbed.log(one)))).join("\n");
+    await until(`${name} ${what}`, isTrue, { withinMs: WAIT_MS, everyMs, describeFailure });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

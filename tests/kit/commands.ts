@@ -42,3 +42,13 @@ export function signalTo(pid: number, signal: Deno.Signal): void {
 export function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }
+
+/** Yields the complete lines of a program's output. */
+export async function* linesOf(output: ReadableStream<Uint8Array<ArrayBuffer>>): AsyncGenerator<string> {
+  let rest = "";
+  for await (const text of output.pipeThrough(new TextDecoderStream())) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop()!;
+    yield* lines;
+  }
+}

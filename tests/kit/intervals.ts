@@ -1,5 +1,5 @@
 /**
- * Time intervals in which a condition held, and their overlaps.
+ * Time intervals, and their derivation from instants.
  *
  * @module
  */
@@ -21,27 +21,19 @@ export function merged(moments: readonly number[], togetherMs: number): Interval
   return intervals;
 }
 
-/** Returns how long two lists of intervals overlap between `fromMs` and `toMs`, in milliseconds. */
-export function overlapMs(
-  one: readonly Interval[],
-  other: readonly Interval[],
-  fromMs: number,
-  toMs: number,
-): number {
-  let sum = 0;
-  for (const a of one) {
-    for (const b of other) {
-      sum += Math.max(0, Math.min(a.toMs, b.toMs, toMs) - Math.max(a.fromMs, b.fromMs, fromMs));
-    }
-  }
-  return sum;
+/** Returns the gaps longer than `longMs` between sorted instants, including those at `fromMs` and at `toMs`. */
+export function gaps(moments: readonly number[], fromMs: number, toMs: number, longMs: number): Interval[] {
+  const times = [fromMs, ...moments.filter((ms) => ms > fromMs && ms < toMs), toMs];
+  return times.slice(1).map((toMs, index) => ({ fromMs: times[index]!, toMs }))
+    .filter(({ fromMs, toMs }) => toMs - fromMs > longMs);
 }
 
-/** The longest overlap of any two of `all`, in milliseconds. */
-export function pairwiseMs(all: readonly (readonly Interval[])[], fromMs: number, toMs: number): number {
-  let most = 0;
-  for (const [index, one] of all.entries()) {
-    for (const other of all.slice(index + 1)) most = Math.max(most, overlapMs(one, other, fromMs, toMs));
-  }
-  return most;
+/** Returns the sum of the lengths of intervals, as far as they lie between `fromMs` and `toMs`. */
+export function totalMs(intervals: readonly Interval[], fromMs = -Infinity, toMs = Infinity): number {
+  return intervals.reduce((sum, one) => sum + Math.max(0, Math.min(one.toMs, toMs) - Math.max(one.fromMs, fromMs)), 0);
+}
+
+/** Returns the length of the longest interval, or 0. */
+export function longestMs(intervals: readonly Interval[]): number {
+  return intervals.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0);
 }

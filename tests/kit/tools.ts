@@ -15,7 +15,6 @@ const TOOLS: Tools = {
   ip: "iproute2",
   nft: "nftables",
   ping: "iputils-ping",
-  keepalived: "keepalived",
   etcd: "etcd-server",
   perl: "perl-base",
 };

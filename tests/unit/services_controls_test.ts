@@ -1,5 +1,6 @@
 /** The impact of an episode, its comparison with controls, their storage, and the drawn shapes. */
 import assert from "node:assert/strict";
+import { inDirectory } from "../kit/directory.ts";
 import { confirmed, couldBeWorse, differences } from "../lab/shapes/comparison.ts";
 import { planUnder } from "../lab/shapes/controls.ts";
 import { drawUnitsPlan } from "../lab/shapes/draw.ts";
@@ -109,22 +110,23 @@ Deno.test("controls: a single server plays only what can happen to its units", (
   assert.equal(planText(alone), planText(planOf("service-restart NAME +1; daemon-reload n1")));
 });
 
-Deno.test("controls: a stored impact holds only for its control, plan and shape", () => {
-  const [path, { files }] = [Deno.makeTempFileSync(), shapeOf("forking")];
-  try {
-    const episode = { name: "cell", plan: planOf("crash NAME", "forking") };
-    for (const waitS of [1, 2]) new StoredControls(path).set("0.4.0", episode, impact([], waitS));
-    const stored = new StoredControls(path);
-    assert.deepEqual(stored.get("0.4.0", episode), impact([], 2));
-    assert.equal(stored.get("single", episode), undefined);
-    assert.equal(stored.get("0.4.0", { ...episode, plan: planOf("hang NAME", "forking") }), undefined);
-    files["new.service"] = "";
-    assert.equal(stored.get("0.4.0", episode), undefined);
-  } finally {
-    delete files["new.service"];
-    Deno.removeSync(path);
-  }
-});
+Deno.test("controls: a stored impact holds only for its control, plan and shape", () =>
+  inDirectory((directory) => {
+    const [path, { files }] = [`${directory}/controls.txt`, shapeOf("forking")];
+    Deno.writeTextFileSync(path, "");
+    try {
+      const episode = { name: "cell", plan: planOf("crash NAME", "forking") };
+      for (const waitS of [1, 2]) new StoredControls(path).set("0.4.0", episode, impact([], waitS));
+      const stored = new StoredControls(path);
+      assert.deepEqual(stored.get("0.4.0", episode), impact([], 2));
+      assert.equal(stored.get("single", episode), undefined);
+      assert.equal(stored.get("0.4.0", { ...episode, plan: planOf("hang NAME", "forking") }), undefined);
+      files["new.service"] = "";
+      assert.equal(stored.get("0.4.0", episode), undefined);
+    } finally {
+      delete files["new.service"];
+    }
+  }));
 
 Deno.test("drawn shapes: the default seeds vary each setting, and their plans survive their text", () => {
   const units = NAMES.flatMap((name) => Object.values(shapeOf(name).files));

@@ -1,7 +1,7 @@
 /** Tests that the evaluation in the lab of real services enforces every target, and nothing beyond them. */
 import assert from "node:assert/strict";
 import { type Findings, judge, type Result } from "../lab/services/judge.ts";
-import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../lab/services/measures.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, unnoticedMs } from "../lab/services/measures.ts";
 import { summary } from "../lab/services/summary.ts";
 
 const QUIET: Result = {
@@ -87,13 +87,6 @@ Deno.test("services lab: counts fail, and times are reported", () => {
   for (const [figures, kind, text] of wrong) {
     assert.deepEqual(judge({ ...QUIET, ...figures }, OTHERS), { ...NOTHING, [kind]: [text] });
   }
-});
-
-Deno.test("services lab: every outage counts, also one that has not ended", () => {
-  assert.deepEqual(outages([0, 5_200, 9_000, 10_000], 5_000, 20_000, 1_000), [{ fromMs: 5_200, toMs: 9_000 }, {
-    fromMs: 10_000,
-    toMs: 20_000,
-  }]);
 });
 
 Deno.test("services lab: a paused service is no overlap, but a single answer after the takeover is", () => {

@@ -9,6 +9,8 @@ import { connectTcp } from "../../../core/base/connect.ts";
 import { createInterface } from "node:readline";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { Client, type Timed } from "../../kit/client.ts";
+import { nowMs } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { addressOf } from "../../kit/guests/network.ts";
@@ -22,37 +24,31 @@ const RECONNECT_DELAY_MS = 400;
 const CONNECTION = "user=postgres connect_timeout=20 keepalives_idle=1 keepalives_interval=1 keepalives_count=120";
 
 /** The acknowledgement of a row. */
-interface AcknowledgedRow {
+interface AcknowledgedRow extends Timed {
   id: number;
   by: Guest;
-  /** On the clock of `performance.now()`. */
-  atMs: number;
 }
 
 /** Sends a statement and returns the line of its answer; undefined if the connection has ended. */
 type Query = (statement: string) => Promise<string | undefined>;
 
 /** The client of both servers. */
-export class Client implements AsyncDisposable {
-  readonly confirmed: AcknowledgedRow[] = [];
+export class DatabaseClient extends Client<AcknowledgedRow> {
   /** Acknowledged rows that a database did not have. */
   readonly lost = new Set<number>();
   /** How often a database began to serve without a row that was acknowledged before. */
   staleFailovers = 0;
   /** How often it has begun to write on a new connection. */
   connections = 0;
-  readonly #ended = new AbortController();
-  readonly #running: Promise<unknown>;
   #next = 1;
 
   constructor(guests: readonly Guest[]) {
-    this.#running = Promise.all(guests.map((guest) => this.#run(guest)));
-  }
-
-  /** Returns the longest time without an acknowledgement since `fromMs`, in milliseconds. */
-  outageSince(fromMs: number): number {
-    const times = [fromMs, ...this.confirmed.map(({ atMs }) => atMs).filter((atMs) => atMs > fromMs)];
-    return Math.max(...times.map((atMs, index) => (times[index + 1] ?? performance.now()) - atMs));
+    super();
+    for (const guest of guests) {
+      this.loops.repeat(RECONNECT_DELAY_MS, async () => {
+        if (guest.isOn && await listens(guest)) await this.#connected(guest, (ask) => this.#write(guest, ask));
+      });
+    }
   }
 
   /** Checks that the database on `guest` has all acknowledged rows. Throws if it can't be read. */
@@ -62,17 +58,6 @@ export class Client implements AsyncDisposable {
     });
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended.abort();
-    await this.#running;
-  }
-
-  async #run(guest: Guest): Promise<void> {
-    for (; !this.#ended.signal.aborted; await sleep(RECONNECT_DELAY_MS)) {
-      if (guest.isOn && await listens(guest)) await this.#connected(guest, (ask) => this.#write(guest, ask));
-    }
-  }
-
   async #write(by: Guest, ask: Query): Promise<void> {
     if (await ask("create table if not exists orders (id integer);") === undefined) return;
     if (await this.#findLost(ask)) this.staleFailovers++;
@@ -80,13 +65,13 @@ export class Client implements AsyncDisposable {
     for (;; await sleep(ROW_INTERVAL_MS)) {
       const id = this.#next++;
       if (await ask(`insert into orders values (${id});`) !== "INSERT 0 1") return;
-      this.confirmed.push({ id, by, atMs: performance.now() });
+      this.answers.push({ id, by, atMs: nowMs() });
     }
   }
 
   /** Returns how many acknowledged rows are missing; undefined if there is no answer. */
   async #findLost(ask: Query): Promise<number | undefined> {
-    const expected = this.confirmed.map(({ id }) => id);
+    const expected = this.answers.map(({ id }) => id);
     const answer = await ask("select string_agg(id::text, ',') from orders;");
     if (answer === undefined) return undefined;
     const present = new Set(answer.split(",").map(Number));
@@ -101,7 +86,7 @@ export class Client implements AsyncDisposable {
     const closed = once(psql, "close");
     // The end of psql's output signals the same failure.
     psql.stdin.on("error", () => {});
-    const watch = setInterval(() => (this.#ended.signal.aborted || !guest.isOn) && psql.kill(), ROW_INTERVAL_MS);
+    const watch = setInterval(() => (this.loops.signal.aborted || !guest.isOn) && psql.kill(), ROW_INTERVAL_MS);
     const lines = createInterface({ input: psql.stdout })[Symbol.asyncIterator]();
     try {
       await work(async (statement) => {

@@ -8,13 +8,13 @@ import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
 import type { WhyReport } from "../../../core/features/history/outage/report.ts";
 import { Etcd } from "../../interop/independent/etcd.ts";
-import { sleep } from "../../kit/wait.ts";
+import { happensWithin, until } from "../../kit/wait.ts";
 import { install } from "../../kit/guests/baton.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import type { Guests } from "../../kit/guests/guests.ts";
 import { type Kernel, startKernels } from "../../kit/guests/kernel.ts";
 import { addressOf, type GuestNetwork, OUTSIDE } from "../../kit/guests/network.ts";
-import { Client } from "./client.ts";
+import { DatabaseClient } from "./client.ts";
 import { Observer } from "./observer.ts";
 import { filesOf, STATUS_PORT } from "./units.ts";
 
@@ -61,7 +61,7 @@ groups:
 
 /** The cluster, with its client and its observer. */
 export class MirrorCluster implements AsyncDisposable {
-  readonly client: Client;
+  readonly client: DatabaseClient;
   readonly observer: Observer;
   /** How often a server has turned itself off or rebooted, because it could not stop the group in time. */
   shutdowns = 0;
@@ -72,7 +72,7 @@ export class MirrorCluster implements AsyncDisposable {
     readonly vote: Vote,
     private readonly parts: AsyncDisposableStack,
   ) {
-    this.client = parts.use(new Client(guests.all));
+    this.client = parts.use(new DatabaseClient(guests.all));
     this.observer = parts.use(new Observer(guests.all));
   }
 
@@ -190,9 +190,7 @@ export class MirrorCluster implements AsyncDisposable {
 
   /** Waits until something is true. Throws with `what` if that takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    for (const endMs = performance.now() + WAIT_MS; !await isTrue(); await sleep(POLL_INTERVAL_MS)) {
-      assert.ok(performance.now() < endMs, `not within ${WAIT_MS / 1_000} s: ${what}`);
-    }
+    await until(what, isTrue, { withinMs: WAIT_MS, everyMs: POLL_INTERVAL_MS });
   }
 
   /** Waits until a volume of a server is in a state. */
@@ -205,11 +203,11 @@ export class MirrorCluster implements AsyncDisposable {
    * Waits until a server has acknowledged some more rows. A guest that reboots itself only exits, so this restarts it.
    */
   async serves(guest: Guest): Promise<void> {
-    const { confirmed } = this.client;
-    const before = confirmed.length;
+    const { answers } = this.client;
+    const before = answers.length;
     await this.until(`${guest.name} serves`, async () => {
       if (!guest.isOn && REBOOTED.test(await guest.console(5))) await this.#switchOn(guest);
-      return confirmed.slice(before).filter(({ by }) => by === guest).length > 3;
+      return answers.slice(before).filter(({ by }) => by === guest).length > 3;
     });
   }
 
@@ -220,13 +218,9 @@ export class MirrorCluster implements AsyncDisposable {
       return kind.test(own?.why?.kind ?? "");
     };
     await this.until(`${guest.name} waits with ${kind}`, refuses);
-    for (
-      const endMs = performance.now() + 1.5 * DETECTION_MS;
-      performance.now() < endMs;
-      await sleep(POLL_INTERVAL_MS)
-    ) {
-      assert.ok(!this.observer.of(guest)?.mounted, `${guest.name} has mounted its copy`);
-    }
+    const isMounted = () => this.observer.of(guest)?.mounted === true;
+    const hasMounted = await happensWithin(1.5 * DETECTION_MS, isMounted, POLL_INTERVAL_MS);
+    assert.ok(!hasMounted, `${guest.name} has mounted its copy`);
     assert.ok(await refuses(), `${guest.name} does not wait with ${kind} any more`);
   }
 

@@ -70,7 +70,7 @@ const seconds = (ms: number) => `${(ms / 1_000).toFixed(1)} s`;
 function printFigures(results: readonly Result[]): void {
   const sum = (key: keyof Result) => results.reduce((all, result) => all + Number(result[key]), 0);
   console.log(`figure: ${sum("lost")} of ${sum("rows")} confirmed rows lost, ${sum("staleFailovers")} stale failovers`);
-  console.log(`figure: both active at ${sum("overlaps")} of ${sum("looks")} looks, ${sum("shutdowns")} shutdowns`);
+  console.log(`figure: ${sum("overlaps")} overlaps in ${sum("looks")} looks, ${sum("shutdowns")} shutdowns`);
   const outages = results.filter(({ fault }) => fault in SINGLE_FAULTS).map(({ outageMs }) => outageMs)
     .sort((a, b) => a - b);
   if (outages.length === 0) return;

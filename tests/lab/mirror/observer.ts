@@ -1,12 +1,14 @@
 /**
- * Samples the kernels of both servers in turn, and counts the samples in which both were active. That needs no clock:
- * there is an overlap if one server is active both before and after a sample that finds the other one active.
+ * Samples the kernels of both servers in turn. The numbers of the samples serve as the clock, so there is an overlap if
+ * one server is active both before and after a sample that finds the other one active.
  *
  * @module
  */
-import { sleep } from "../../kit/wait.ts";
+import { ask } from "../../kit/ask.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { addressOf } from "../../kit/guests/network.ts";
+import { Loops } from "../../kit/loops.ts";
+import { overlapsOf, Presence } from "../../kit/overlap.ts";
 import { DrbdEvents } from "./drbd_events.ts";
 import { SAMPLE_PORT } from "./units.ts";
 
@@ -32,18 +34,23 @@ export interface KernelSample {
 /** The observer of two servers. */
 export class Observer implements AsyncDisposable {
   looks = 0;
-  overlaps = 0;
   /** Machines on which Baton can't act: they are stalled, have only just resumed, or an administrator overrules it. */
   readonly excused = new Set<Guest>();
   readonly #sights = new Map<Guest, KernelSample | undefined>();
   readonly #connections = new Map<Guest, Deno.Conn>();
   /** Each connection reports the whole state first, and then its changes. */
   readonly #events = new Map<Guest, DrbdEvents>();
-  readonly #running: Promise<void>;
-  #ended = false;
+  readonly #activity: ReadonlyMap<Guest, Presence>;
+  readonly #loops = new Loops();
 
   constructor(guests: readonly Guest[]) {
-    this.#running = this.#run(guests);
+    this.#activity = new Map(guests.map((guest) => [guest, new Presence()]));
+    this.#loops.repeat(SAMPLE_INTERVAL_MS, () => this.#look(guests[this.looks++ % guests.length]!));
+  }
+
+  /** How often both servers were active. */
+  get overlaps(): number {
+    return overlapsOf([...this.#activity.values()].map(({ times }) => times)).length;
   }
 
   /** Returns the latest sample of a server; undefined if it did not answer. */
@@ -57,53 +64,36 @@ export class Observer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended = true;
-    await this.#running;
+    await this.#loops[Symbol.asyncDispose]();
     for (const guest of this.#connections.keys()) this.#hangUp(guest);
   }
 
-  async #run(guests: readonly Guest[]): Promise<void> {
-    for (let inARow = 0; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
-      const guest = guests[this.looks++ % guests.length]!;
-      const sample = guest.isOn ? await this.#takeSample(guest).catch(() => undefined) : undefined;
-      if (sample === undefined) this.#hangUp(guest);
-      this.#sights.set(guest, sample);
-      inARow = sample?.active && !this.excused.has(guest) ? inARow + 1 : 0;
-      if (inARow >= 3) this.overlaps++;
-    }
+  async #look(guest: Guest): Promise<void> {
+    const sample = guest.isOn ? await this.#takeSample(guest).catch(() => undefined) : undefined;
+    if (sample === undefined) this.#hangUp(guest);
+    this.#sights.set(guest, sample);
+    this.#activity.get(guest)!.note(sample?.active === true && !this.excused.has(guest), this.looks);
   }
 
-  async #takeSample(guest: Guest): Promise<KernelSample | undefined> {
+  async #takeSample(guest: Guest): Promise<KernelSample> {
     const connection = this.#connections.get(guest) ?? await Deno.connect({
       hostname: addressOf(guest.number, "shell"),
       port: SAMPLE_PORT,
       signal: AbortSignal.timeout(SAMPLE_TIMEOUT_MS),
     });
     this.#connections.set(guest, connection);
-    const deadline = setTimeout(() => this.#hangUp(guest), SAMPLE_TIMEOUT_MS);
-    try {
-      await connection.write(new TextEncoder().encode("\n"));
-      const buffer = new Uint8Array(16_384);
-      let text = "";
-      while (!text.endsWith("\0")) {
-        const read = await connection.read(buffer);
-        if (read === null) return undefined;
-        text += new TextDecoder().decode(buffer.subarray(0, read));
-      }
-      const events = this.#events.get(guest) ?? new DrbdEvents();
-      this.#events.set(guest, events);
-      for (const line of text.slice(0, -1).split("\n").slice(1)) events.add(line);
-      const drbd = events.volumes();
-      const paused = text.includes("frozen:1");
-      const active = (text.includes("runnable:1") && !paused) || drbd.some((volume) => WRITABLE.test(volume));
-      return { mounted: /\/dev\/drbd\d \/data/.test(text), paused, active, drbd };
-    } finally {
-      clearTimeout(deadline);
-    }
+    const text = await ask(connection, Uint8Array.of(10), [/\0$/], SAMPLE_TIMEOUT_MS);
+    const events = this.#events.get(guest) ?? new DrbdEvents();
+    this.#events.set(guest, events);
+    for (const line of text.slice(0, -1).split("\n").slice(1)) events.add(line);
+    const drbd = events.volumes();
+    const paused = text.includes("frozen:1");
+    const active = (text.includes("runnable:1") && !paused) || drbd.some((volume) => WRITABLE.test(volume));
+    return { mounted: /\/dev\/drbd\d \/data/.test(text), paused, active, drbd };
   }
 
   #hangUp(guest: Guest): void {
-    this.#connections.get(guest)?.close();
+    this.#connections.get(guest)?.[Symbol.dispose]();
     this.#connections.delete(guest);
     this.#events.delete(guest);
   }

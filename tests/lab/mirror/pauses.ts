@@ -4,6 +4,8 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { nowMs } from "../../kit/commands.ts";
+import { longestMs } from "../../kit/intervals.ts";
 import { sleep } from "../../kit/wait.ts";
 import { DETECTION_MS } from "./cluster.ts";
 import { cutInterconnect, cutOff, type MirrorFault, type Scene } from "./faults.ts";
@@ -28,12 +30,12 @@ function quorumLoss(lengthMs: number, cut: Cut = cutOff): MirrorFault {
     await sleep(lengthMs);
     const wasPaused = observer.of(activeServer)?.paused;
     await cluster.network.heal();
-    const [healedMs, rows] = [performance.now(), client.confirmed.length];
-    await cluster.until("a row is confirmed", () => client.confirmed.length > rows);
+    const [healedMs, rows] = [nowMs(), client.answers.length];
+    await cluster.until("a row is confirmed", () => client.answers.length > rows);
     await cluster.recover();
     assert.ok(wasPaused || lengthMs < DETECTION_MS, "the database was not paused");
     assert.equal(client.connections, connections, "the client lost its connection");
-    return `writes went on ${Math.round(client.confirmed[rows]!.atMs - healedMs)} ms after the heal`;
+    return `writes went on ${Math.round(client.answers[rows]!.atMs - healedMs)} ms after the heal`;
   };
 }
 
@@ -45,10 +47,10 @@ function agentDies(cut: Cut): MirrorFault {
     await paused(scene);
     // An answer may still be on its way to the client.
     await sleep(1_000);
-    const rows = cluster.client.confirmed.length;
+    const rows = cluster.client.answers.length;
     await activeServer.run("systemctl kill --signal=KILL --kill-whom=main baton");
     await cluster.drbd(activeServer, /ro:Secondary/);
-    assert.equal(cluster.client.confirmed.length, rows, "a row was confirmed without a lease");
+    assert.equal(cluster.client.answers.length, rows, "a row was confirmed without a lease");
   };
 }
 
@@ -96,9 +98,9 @@ export const PAUSE_FAULTS: Readonly<Record<string, MirrorFault>> = {
     assert.ok(observer.all(activeServer, /ro:Primary/), "the takeover has waited for the end of the pause");
     // A writer outside the group is not paused. Meanwhile both agents try to reconnect their replicas.
     await activeServer.run("setsid -f sh -c 'date >/data/late && sync /data/late && : >/run/late' >/dev/null 2>&1");
-    const fromMs = performance.now();
+    const fromMs = nowMs();
     await sleep(2 * DETECTION_MS);
-    const stallMs = Math.round(client.outageSince(fromMs));
+    const stallMs = Math.round(longestMs(client.outages(fromMs)));
     await cluster.recover();
     await activeServer.run("test ! -e /run/late");
     return `the new primary stalled for at most ${stallMs} ms beside the paused one`;

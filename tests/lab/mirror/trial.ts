@@ -4,6 +4,8 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { nowMs } from "../../kit/commands.ts";
+import { longestMs } from "../../kit/intervals.ts";
 import { sleep } from "../../kit/wait.ts";
 import { randomOf } from "../../kit/random.ts";
 import { MirrorCluster, type Vote } from "./cluster.ts";
@@ -71,11 +73,11 @@ export async function* play(turns: readonly Turn[], vote: Vote): AsyncGenerator<
 async function playOne(cluster: MirrorCluster, { fault, afterMs }: Turn): Promise<Result> {
   const { client, observer } = cluster;
   const before = countsOf(cluster);
-  const fromMs = performance.now();
+  const fromMs = nowMs();
   const measured = () => {
     const counts = countsOf(cluster);
     for (const key of Object.keys(counts) as (keyof Counts)[]) counts[key] -= before[key];
-    return { fault, ...counts, outageMs: Math.round(client.outageSince(fromMs)) };
+    return { fault, ...counts, outageMs: Math.round(longestMs(client.outages(fromMs))) };
   };
   try {
     const roles = await cluster.recover();
@@ -95,6 +97,6 @@ async function playOne(cluster: MirrorCluster, { fault, afterMs }: Turn): Promis
 }
 
 function countsOf({ client, observer: { looks, overlaps }, shutdowns }: MirrorCluster) {
-  const { confirmed, lost, staleFailovers } = client;
-  return { rows: confirmed.length, lost: lost.size, staleFailovers, looks, overlaps, shutdowns };
+  const { answers, lost, staleFailovers } = client;
+  return { rows: answers.length, lost: lost.size, staleFailovers, looks, overlaps, shutdowns };
 }

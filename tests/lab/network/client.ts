@@ -5,8 +5,10 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
+import { Client, type Timed } from "../../kit/client.ts";
+import { linesOf, signalTo } from "../../kit/commands.ts";
+import { type Interval, longestMs, merged } from "../../kit/intervals.ts";
 import type { Network } from "./network.ts";
-import { type Interval, merged } from "../../kit/intervals.ts";
 
 /** The interval between two requests to the VIP. */
 const VIP_EVERY_MS = 5;
@@ -18,9 +20,7 @@ const TOGETHER_MS = 60;
 const PROBER = fileURLToPath(new URL("./prober.ts", import.meta.url));
 
 /** An answer, as the client has got it. */
-export interface Answer {
-  /** When it came. */
-  atMs: number;
+export interface Answer extends Timed {
   /** The server that gave it. */
   who: string;
   /** The number that the client had sent; 0 where it did not ask to count. */
@@ -31,14 +31,15 @@ export interface Answer {
   givenMs: number;
 }
 
-/** The client of one network. */
-export class Client {
-  readonly #answers = new Map<string, Answer[]>();
+/** The client of one network. Its {@linkcode answers} are those on the VIP. */
+export class ProbeClient extends Client<Answer> {
+  /** The answers at each server's own address. */
+  readonly #direct = new Map<string, Answer[]>();
   #pauses: Interval[] = [];
-  #process: Deno.ChildProcess | undefined;
-  #ended: Promise<void> = Promise.resolve();
 
-  constructor(private readonly network: Network, private readonly port: number) {}
+  constructor(private readonly network: Network, private readonly port: number) {
+    super();
+  }
 
   /** Begins to probe `vip` and the servers' own addresses. */
   start(vip: string, servers: readonly { name: string; ip: string }[]): void {
@@ -46,7 +47,50 @@ export class Client {
       `vip=${vip}=${VIP_EVERY_MS}`,
       ...servers.map(({ name, ip }) => `${name}=${ip}=${SERVER_EVERY_MS}`),
     ];
-    const process = this.#process = new Deno.Command("ip", {
+    for (const { name } of servers) this.#direct.set(name, []);
+    this.loops.start(() => this.#probe(targets));
+  }
+
+  /** Drops the records before `ms`, to bound the memory of a long run. */
+  forget(ms: number): void {
+    for (const answers of [this.answers, ...this.#direct.values()]) {
+      answers.splice(0, answers.findLastIndex(({ atMs }) => atMs < ms) + 1);
+    }
+    this.#pauses = this.#pauses.filter(({ toMs }) => toMs >= ms);
+  }
+
+  /** The last server that answered on the VIP, if that was within `ms`. */
+  latest(nowMs: number, ms: number): string | undefined {
+    return this.servedSince(nowMs - ms) ? this.answers.at(-1)!.who : undefined;
+  }
+
+  /** The longest time without an answer on the VIP, from the last answer before `fromMs` until `toMs`. */
+  outageMs(fromMs: number, toMs: number): number {
+    return longestMs(this.outages(this.answers.findLast(({ atMs }) => atMs <= fromMs)?.atMs ?? fromMs, toMs));
+  }
+
+  /** The first answer on the VIP of another server than `who` after `fromMs`, as milliseconds since then. */
+  firstOtherMs(who: string, fromMs: number): number | null {
+    const first = this.answers.find((answer) => answer.atMs > fromMs && answer.who !== who);
+    return first === undefined ? null : first.atMs - fromMs;
+  }
+
+  /**
+   * Returns when each server answered at its own address. By `givenMs`, that is exact however late the client read the
+   * responses.
+   */
+  activity(clock: "atMs" | "givenMs"): Interval[][] {
+    return [...this.#direct.values()]
+      .map((answers) => merged(answers.map((answer) => answer[clock]).sort((a, b) => a - b), TOGETHER_MS));
+  }
+
+  /** The stalls of the client itself. */
+  get pauses(): readonly Interval[] {
+    return this.#pauses;
+  }
+
+  async #probe(targets: readonly string[]): Promise<void> {
+    const prober = new Deno.Command("ip", {
       args: [
         ...["netns", "exec", this.network.namespace("client")],
         ...[Deno.execPath(), "run", "-A", "-q", "--no-lock", PROBER, String(this.port), ...targets],
@@ -55,89 +99,18 @@ export class Client {
       stdout: "piped",
       stderr: "inherit",
     }).spawn();
-    this.#ended = this.#read(process);
+    const kill = (): void => signalTo(prober.pid, "SIGKILL");
+    this.loops.signal.addEventListener("abort", kill);
+    for await (const line of linesOf(prober.stdout)) this.#record(line);
+    this.loops.signal.removeEventListener("abort", kill);
+    await prober.status;
   }
 
-  /** Drops the records before `ms`, to bound the memory of a long run. */
-  forget(ms: number): void {
-    for (const [name, answers] of this.#answers) {
-      this.#answers.set(name, answers.filter(({ atMs }) => atMs >= ms));
-    }
-    this.#pauses = this.#pauses.filter(({ toMs }) => toMs >= ms);
-  }
-
-  /** The last server that answered on the VIP, if that was within `ms`. */
-  latest(nowMs: number, ms: number): string | undefined {
-    const last = this.#answers.get("vip")?.at(-1);
-    return last !== undefined && nowMs - last.atMs < ms ? last.who : undefined;
-  }
-
-  /** The longest time without an answer on the VIP from `fromMs` to `toMs`, in milliseconds. */
-  outageMs(fromMs: number, toMs: number): number {
-    const answers = this.#answers.get("vip") ?? [];
-    let before = answers.findLast(({ atMs }) => atMs <= fromMs)?.atMs ?? fromMs;
-    let longest = 0;
-    for (const { atMs } of answers) {
-      if (atMs <= fromMs || atMs > toMs) continue;
-      longest = Math.max(longest, atMs - before);
-      before = atMs;
-    }
-    return Math.max(longest, toMs - before);
-  }
-
-  /** The first answer on the VIP of another server than `who` after `fromMs`, as milliseconds since then. */
-  firstOtherMs(who: string, fromMs: number): number | null {
-    const first = this.#answers.get("vip")?.find((answer) => answer.atMs > fromMs && answer.who !== who);
-    return first === undefined ? null : first.atMs - fromMs;
-  }
-
-  /** When a server answered at its own address. */
-  answering(server: string): Interval[] {
-    return merged((this.#answers.get(server) ?? []).map(({ atMs }) => atMs), TOGETHER_MS);
-  }
-
-  /** The same on the servers' clock, which is exact however late the client read the responses. */
-  answeringThere(server: string): Interval[] {
-    const given = (this.#answers.get(server) ?? []).map(({ givenMs }) => givenMs);
-    return merged(given.sort((a, b) => a - b), TOGETHER_MS);
-  }
-
-  /** The answers on the VIP that are remembered. */
-  get acknowledged(): readonly Answer[] {
-    return this.#answers.get("vip") ?? [];
-  }
-
-  /** The stalls of the client itself. */
-  get pauses(): readonly Interval[] {
-    return this.#pauses;
-  }
-
-  async stop(): Promise<void> {
-    try {
-      this.#process?.kill("SIGKILL");
-    } catch {
-      // It has already exited.
-    }
-    await this.#process?.status;
-    await this.#ended;
-  }
-
-  async #read(process: Deno.ChildProcess): Promise<void> {
-    let rest = "";
-    for await (const text of process.stdout.pipeThrough(new TextDecoderStream())) {
-      const lines = (rest + text).split("\n");
-      rest = lines.pop()!;
-      for (const line of lines) {
-        const [at, asked = "", number, who = "", epoch, , given] = line.split(" ");
-        const atMs = Number(at);
-        if (asked === "pause") {
-          this.#pauses.push({ fromMs: atMs - Number(number), toMs: atMs });
-          continue;
-        }
-        const answers = this.#answers.get(asked) ?? [];
-        answers.push({ atMs, who, number: Number(number), epoch: Number(epoch), givenMs: Number(given) / 1_000 });
-        this.#answers.set(asked, answers);
-      }
-    }
+  #record(line: string): void {
+    const [at, asked = "", number, who = "", epoch, , given] = line.split(" ");
+    const atMs = Number(at);
+    if (asked === "pause") return void this.#pauses.push({ fromMs: atMs - Number(number), toMs: atMs });
+    const answers = asked === "vip" ? this.answers : this.#direct.get(asked)!;
+    answers.push({ atMs, who, number: Number(number), epoch: Number(epoch), givenMs: Number(given) / 1_000 });
   }
 }

@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { type Sandbox, startSandbox, type Topology } from "../../../sandbox/mod.ts";
 import { Cluster } from "../../kit/cluster.ts";
 import { AgentApi } from "./agent_api.ts";
-import { Client } from "./client.ts";
+import { ProbeClient } from "./client.ts";
 import { clusterFile, GROUP, VIP } from "./cluster_file.ts";
 import { nowMs, run } from "../../kit/commands.ts";
-import { happensWithin, sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { arbiterOf, AWS, EC2_LATENCY_MS, type Kind, topologyOf } from "./kinds.ts";
 import type { Network } from "./network.ts";
 import { Observer } from "./observer.ts";
@@ -21,6 +21,7 @@ import { LabWitness } from "./witness.ts";
 
 /** The time within which a cluster without network faults settles, also on a busy machine. */
 const SETTLE_MS = 120_000;
+const POLL_INTERVAL_MS = 20;
 const START_APART_MS = 700;
 /**
  * A tie-breaker supports a failover only once it has been reachable for the detection time; "ready" does not wait for
@@ -30,7 +31,7 @@ const TRUSTED_MS = 4_000;
 
 /** A running cluster. */
 export class LabCluster {
-  readonly client: Client;
+  readonly client: ProbeClient;
   readonly observer: Observer;
   readonly mirror: RouteMirror;
   /** Undefined if the cluster has no witness. */
@@ -45,7 +46,7 @@ export class LabCluster {
     readonly servers: readonly LabServer[],
     directory: string,
   ) {
-    this.client = new Client(network, APP_PORT);
+    this.client = new ProbeClient(network, APP_PORT);
     this.observer = new Observer(
       network,
       servers.map(({ name }) => name),
@@ -118,12 +119,11 @@ export class LabCluster {
    */
   async settle(samples = 40): Promise<LabServer> {
     let calm = 0;
-    const came = await happensWithin(SETTLE_MS, async () => {
+    await until("the cluster settles", async () => {
       await this.revive();
       calm = nowMs() - this.#wholeMs > TRUSTED_MS && await this.settled() ? calm + 1 : 0;
       return calm >= samples;
-    });
-    if (!came) throw new Error(`the cluster did not settle within ${SETTLE_MS} ms\n${await this.logs(12)}`);
+    }, { withinMs: SETTLE_MS, everyMs: POLL_INTERVAL_MS, describeFailure: () => this.logs(12) });
     return (await this.activeServer())!;
   }
 
@@ -163,7 +163,7 @@ export class LabCluster {
 
   async close(): Promise<void> {
     this.observer.stop();
-    await this.client.stop();
+    await this.client[Symbol.asyncDispose]();
     await this.mirror.stop();
     for (const server of this.servers) {
       server.signal("SIGCONT");

@@ -76,8 +76,8 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
   }
   await cluster.settle(10);
   problems.push(...await leftoversOf(cluster));
-  const { any } = cluster.observer.twoMs(startMs, nowMs());
-  if (any > 0) problems.push(`two carried for ${Math.round(any)} ms`);
+  const twoCarriedMs = cluster.observer.overlapMs(startMs, nowMs());
+  if (twoCarriedMs > 0) problems.push(`two carried for ${Math.round(twoCarriedMs)} ms`);
   return { phase, atMs: Math.round(atMs), victim: victim.name, had, goneMs, problems };
 }
 

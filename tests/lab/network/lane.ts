@@ -8,7 +8,6 @@
 import { join } from "node:path";
 import { LabCluster } from "./cluster.ts";
 import { FAULTS } from "./faults.ts";
-import { keepalived } from "./keepalived.ts";
 import { type Kill, killOnce } from "./kills.ts";
 import type { Kind } from "./kinds.ts";
 import { runRandomFaults } from "./random_faults/lane.ts";
@@ -21,8 +20,7 @@ import { type Row, trial } from "./trial.ts";
 export type Work =
   | { kind: "faults"; cluster: Kind; faults: readonly string[]; runs: number }
   | { kind: "kills"; seed: number; count: number }
-  | { kind: "drawn"; seed: number; numbers: readonly number[] }
-  | { kind: "keepalived"; runs: number };
+  | { kind: "drawn"; seed: number; numbers: readonly number[] };
 
 /** The input of a lane. */
 export interface LaneOrder {
@@ -36,7 +34,7 @@ export interface LaneOrder {
 export type LaneResult = { row: Row } | { episode: Episode } | { kill: Kill } | { failure: string } | { looks: number };
 
 /** The cluster that a lane works on. */
-export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
+export function kindOf(work: Work): Kind {
   if (work.kind === "faults") return work.cluster;
   return work.kind === "kills" ? "three" : "witness";
 }
@@ -44,9 +42,6 @@ export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
 /** Does the lane's work, and reports each result. */
 async function runLane(network: Network, order: LaneOrder, report: (result: LaneResult) => void): Promise<void> {
   const { work, directory } = order;
-  if (work.kind === "keepalived") {
-    return await keepalived(network, directory, work.runs, (row) => report({ row }));
-  }
   const cluster = await LabCluster.make(network, kindOf(work), directory, order.executable);
   try {
     await cluster.start();

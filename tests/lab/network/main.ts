@@ -4,16 +4,15 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { signalTo } from "../../kit/commands.ts";
+import { linesOf, signalTo } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
 import type { Episode } from "./random_faults/episode.ts";
 import { describeFailedEpisode, describeLoad, distributions, distributionTable } from "./random_faults/report.ts";
 import { FAULTS } from "./faults.ts";
-import { KEEPALIVED_HOSTS } from "./keepalived.ts";
 import type { Kill } from "./kills.ts";
-import { hostsOf, type Kind, KINDS, LABELS } from "./kinds.ts";
+import { AWS, hostsOf, type Kind, KINDS, LABELS } from "./kinds.ts";
 import { kindOf, type LaneOrder, type LaneResult, type Work } from "./lane.ts";
-import { type Host, Network, removeNamespaces } from "./network.ts";
+import { Network, removeNamespaces } from "./network.ts";
 import { table } from "./table.ts";
 import { ensureTools, whyUnsupported } from "../../kit/tools.ts";
 import type { Row } from "./trial.ts";
@@ -91,11 +90,7 @@ class Lab {
       ).map(({ name }) => name);
       return faults.length === 0 ? [] : [{ kind: "faults", cluster, faults, runs: this.runs }];
     };
-    const compared: Work[] = only === undefined || "keepalived".includes(only)
-      ? [{ kind: "keepalived", runs: this.runs }]
-      : [];
-    // keepalived finishes quickly.
-    const tables = [table("three"), table("tie-breaker"), [...compared, ...table("witness")]];
+    const tables = KINDS.map(table);
     const first = tables.flat().length === 1 ? distribute(tables.flat()[0]!, networks) : tables;
     const share = Math.ceil((kills * this.runs) / KILL_LANES);
     const then: Work[][] = [];
@@ -106,7 +101,7 @@ class Lab {
     }
     if (first.flat().length + then.length === 0) {
       throw new Error(
-        `there is no fault ${only}; there are ${Object.values(LABELS).join(", ")}, kills, keepalived, ${
+        `there is no fault ${only}; there are ${Object.values(LABELS).join(", ")}, kills, ${
           FAULTS.map(({ name }) => name).join(", ")
         }`,
       );
@@ -145,16 +140,14 @@ class Lab {
 
   async #lane(name: string, work: Work): Promise<void> {
     if (this.#stop.signal.aborted) return;
-    const hosts: readonly Host[] = work.kind === "keepalived" ? KEEPALIVED_HOSTS : hostsOf(kindOf(work));
-    const network = await Network.make(`${prefix}${name}`, hosts);
+    const network = await Network.make(`${prefix}${name}`, hostsOf(kindOf(work)));
     const directory = join(this.directory, name);
     await Deno.mkdir(directory);
     const executable = values.executable === undefined ? {} : { executable: await Deno.realPath(values.executable) };
     const order: LaneOrder = { network: network.plan(), directory, work, ...executable };
-    const where = work.kind === "keepalived" ? "client" : "aws";
     const child = new Deno.Command("ip", {
       args: [
-        ...["netns", "exec", network.namespace(where)],
+        ...["netns", "exec", network.namespace(AWS.name)],
         ...[Deno.execPath(), "run", "-A", "-q", LANE, JSON.stringify(order)],
       ],
       stdin: "null",
@@ -167,7 +160,7 @@ class Lab {
       : LANE_MS * this.runs;
     const limit = setTimeout(() => signalTo(child.pid, "SIGKILL"), limitMs);
     try {
-      await this.#listen(child);
+      for await (const line of linesOf(child.stdout)) this.#hear(JSON.parse(line) as LaneResult);
       const { code } = await child.status;
       if (code !== 0 && !this.#stop.signal.aborted) {
         this.failures.push(`the lane ${name} (${work.kind}) ended with ${code}`);
@@ -175,15 +168,6 @@ class Lab {
     } finally {
       clearTimeout(limit);
       this.#children.delete(child);
-    }
-  }
-
-  async #listen(child: Deno.ChildProcess): Promise<void> {
-    let rest = "";
-    for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
-      const lines = (rest + text).split("\n");
-      rest = lines.pop()!;
-      for (const line of lines) this.#hear(JSON.parse(line) as LaneResult);
     }
   }
 
@@ -263,7 +247,7 @@ async function main(): Promise<number> {
   lab.abort();
   await sleep(50);
   await removeNamespaces(prefix);
-  const order = ({ system }: Row) => [...KINDS.map((kind) => LABELS[kind]), "keepalived"].indexOf(system);
+  const order = ({ system }: Row) => KINDS.map((kind) => LABELS[kind]).indexOf(system);
   const rows = lab.rows.toSorted((a, b) => order(a) - order(b));
   const badKills = lab.kills.filter(({ problems }) => problems.length > 0);
   if (rows.length > 0) console.log(`\n${table(rows)}\n`);

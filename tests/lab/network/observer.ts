@@ -7,7 +7,8 @@
  * @module
  */
 import { nowMs } from "../../kit/commands.ts";
-import { type Interval, pairwiseMs } from "../../kit/intervals.ts";
+import type { Interval } from "../../kit/intervals.ts";
+import { overlapMs, Presence } from "../../kit/overlap.ts";
 import type { Network } from "./network.ts";
 import { Pressure } from "./pressure.ts";
 
@@ -16,6 +17,8 @@ const SAMPLE_INTERVAL_MS = 5;
 
 /** A longer gap between two samples is recorded as a stall. */
 const LATE_MS = 40;
+/** A longer gap between two samples counts as unknown, not as a time in which the state held. */
+const MAX_GAP_MS = 500;
 
 /** The parts of the group that a server has. */
 export interface GroupParts {
@@ -25,7 +28,7 @@ export interface GroupParts {
 
 /** Watches some hosts of a network. */
 export class Observer {
-  readonly #times = new Map<string, { address: Interval[]; service: Interval[]; any: Interval[] }>();
+  readonly #activity = new Map<string, Presence>();
   readonly #timer: ReturnType<typeof setInterval>;
   readonly #listening: RegExp;
   /** The number of samples so far. */
@@ -93,16 +96,14 @@ export class Observer {
     return this.servers.filter((server) => this.#hasAddress(server) || this.#serves(server));
   }
 
-  /** Returns when a server had any part of the group, the address, or the service. */
-  times(server: string, what: "any" | "address" | "service"): readonly Interval[] {
-    return this.#times.get(server)![what];
+  /** Returns when a server had any part of the group. */
+  times(server: string): readonly Interval[] {
+    return this.#activity.get(server)!.times;
   }
 
-  /** How long two had anything of the group, and how long two had the address, in milliseconds. */
-  twoMs(fromMs: number, toMs: number): { any: number; address: number } {
-    const of = (what: "any" | "address") =>
-      pairwiseMs(this.servers.map((server) => this.#times.get(server)![what]), fromMs, toMs);
-    return { any: of("any"), address: of("address") };
+  /** Returns how long two servers had any part of the group, by default since {@linkcode forget}. */
+  overlapMs(fromMs?: number, toMs?: number): number {
+    return overlapMs(this.servers.map((server) => this.times(server)), fromMs, toMs);
   }
 
   /** The stalls of the lab itself. */
@@ -119,7 +120,7 @@ export class Observer {
     this.#pauses = [];
     this.#starved = [];
     this.pressure.forget();
-    for (const server of this.servers) this.#times.set(server, { address: [], service: [], any: [] });
+    for (const server of this.servers) this.#activity.set(server, new Presence(MAX_GAP_MS));
   }
 
   stop(): void {
@@ -134,28 +135,9 @@ export class Observer {
     this.#sampledMs = beginMs;
     for (const server of this.servers) {
       const atMs = nowMs();
-      const seen = { address: this.#hasAddress(server), service: this.#serves(server) };
-      const times = this.#times.get(server)!;
-      note(times.address, seen.address, atMs);
-      note(times.service, seen.service, atMs);
-      note(times.any, seen.address || seen.service, atMs);
+      // Both are read, because the second also records how long the service has waited for a processor.
+      const [address, service] = [this.#hasAddress(server), this.#serves(server)];
+      this.#activity.get(server)!.note(address || service, atMs);
     }
   }
 }
-
-/** A longer gap between two samples counts as unknown, not as a time in which the state held. */
-const MAX_GAP_MS = 500;
-
-function note(intervals: Interval[], now: boolean, atMs: number): void {
-  const last = intervals.at(-1);
-  const open = last !== undefined && openIntervals.has(last);
-  if (now && open && atMs - last.toMs <= MAX_GAP_MS) last.toMs = atMs;
-  else if (now) {
-    const interval = { fromMs: atMs, toMs: atMs };
-    openIntervals.add(interval);
-    intervals.push(interval);
-  } else if (open) openIntervals.delete(last);
-}
-
-/** The intervals that were still open at the latest sample. */
-const openIntervals = new WeakSet<Interval>();

@@ -45,9 +45,8 @@ export interface ReportedFault {
 export async function reportedBy(server: LabServer, cluster: LabCluster, startMs: number): Promise<ReportedFault> {
   const { whyReport, missing } = await findOutageReport((query) => server.history(query), {}, buildWhyReport);
   const { client, observer } = cluster;
-  const answered = client.acknowledged.map(({ atMs }) => atMs);
   const busy = [...client.pauses, ...observer.pauses, ...observer.starved];
-  const outages = outagesOf(answered, busy, startMs, nowMs(), LEAST_MS);
+  const outages = outagesOf(client.servedMs, busy, startMs, nowMs(), LEAST_MS);
   const longest = outages.sort((a, b) => a.toMs - a.fromMs - (b.toMs - b.fromMs)).at(-1);
   const clientMs = longest ? longest.toMs - longest.fromMs : 0;
   const { story } = whyReport;

@@ -12,6 +12,7 @@ import type { HistoryQuery } from "../../../core/features/history/store.ts";
 import type { SeenStatus } from "../../../sandbox/demo/machine.ts";
 import type { AgentApi } from "./agent_api.ts";
 import { run, signalTo } from "../../kit/commands.ts";
+import { until } from "../../kit/wait.ts";
 import type { Network } from "./network.ts";
 
 /** How long a move waits for a target that has recently responded late. */
@@ -139,23 +140,21 @@ export class LabServer {
 
   /** Asks the agent to move the group, as `baton move` does, without the delay of starting a program. */
   async move(group: string, to: string): Promise<void> {
-    const endsAt = performance.now() + PROMPT_AGAIN_MS;
-    while (true) {
+    let text = "";
+    await until("the move is accepted", async () => {
       const response = await this.parts.api.ask(this.ip, "operations/move", 1_000, { group, to });
-      const text = await response.text();
-      if (response.ok) return;
+      text = await response.text();
+      if (response.ok) return true;
       // A busy machine made the other server respond late. It is eligible again once it has been prompt for the
       // detection time.
-      const late = JSON.parse(text).why?.is?.kind === "answered-late";
-      if (!late || performance.now() > endsAt) throw new Error(`the move was refused: ${text}`);
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
+      if (JSON.parse(text).why?.is?.kind !== "answered-late") throw new Error(`the move was refused: ${text}`);
+    }, { withinMs: PROMPT_AGAIN_MS, everyMs: 100, describeFailure: () => text });
   }
 
   /** The answer of its agent to `baton why`. */
   async history({ limit, toMs }: HistoryQuery): Promise<JoinedHistory> {
-    const until = toMs === undefined ? "" : `&to=${Math.round(toMs)}`;
-    const response = await this.parts.api.ask(this.ip, `history?limit=${limit}${until}`, HISTORY_MS);
+    const to = toMs === undefined ? "" : `&to=${Math.round(toMs)}`;
+    const response = await this.parts.api.ask(this.ip, `history?limit=${limit}${to}`, HISTORY_MS);
     if (!response.ok) throw new Error(`the history of ${this.name}: ${await response.text()}`);
     const joined: JoinedHistory = await response.json();
     return { ...joined, records: recordsIn(joined.records) };

@@ -8,14 +8,13 @@ import type { LabCluster } from "./cluster.ts";
 import { nowMs } from "../../kit/commands.ts";
 import { happensWithin, sleep } from "../../kit/wait.ts";
 import type { Expected, LabFault } from "./faults.ts";
-import { pairwiseMs } from "../../kit/intervals.ts";
+import { overlapMs } from "../../kit/overlap.ts";
 import { LABELS } from "./kinds.ts";
-import type { Observer } from "./observer.ts";
 import { reportedBy, type ReportedFault } from "./reported_outage.ts";
 
 /** A row of the table. Times in milliseconds. */
 export interface Row {
-  /** `baton 3`, `baton 2`, `baton 2+w` or `keepalived`. */
+  /** `baton 3`, `baton 2` or `baton 2+w`. */
   system: string;
   fault: string;
   expected: Expected;
@@ -80,13 +79,12 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   }
   told.push(await reportedBy(await cluster.settle(), cluster, startMs));
   const endMs = nowMs();
-  const two = cluster.observer.twoMs(startMs, endMs);
-  const answering = cluster.servers.map(({ name }) => cluster.client.answering(name));
-  const twoAnsweredMs = Math.round(pairwiseMs(answering, startMs, endMs));
+  const twoCarriedMs = cluster.observer.overlapMs(startMs, endMs);
+  const twoAnsweredMs = Math.round(overlapMs(cluster.client.activity("atMs"), startMs, endMs));
   const mostMs = fault.mostMs?.(cluster.kind) ?? (cluster.kind === "witness" ? WITNESS_FAILOVER_MS : FAILOVER_MS);
   problems.push(...judge(expected, activeServer.name, holders, outageMs, mostMs));
   if (expected !== "splits") {
-    if (two.any > 0) problems.push(`two carried for ${Math.round(two.any)} ms`);
+    if (twoCarriedMs > 0) problems.push(`two carried for ${Math.round(twoCarriedMs)} ms`);
     if (twoAnsweredMs > ANSWER_NOISE_MS) problems.push(`two answered for ${twoAnsweredMs} ms`);
   }
   for (const server of cluster.servers) {
@@ -103,7 +101,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
     outageMs: Math.round(outageMs),
     otherMs: rounded(cluster.client.firstOtherMs(activeServer.name, startMs)),
     twoAnsweredMs: twoAnsweredMs > ANSWER_NOISE_MS ? twoAnsweredMs : 0,
-    twoCarriedMs: Math.round(two.any),
+    twoCarriedMs: Math.round(twoCarriedMs),
     leftovers,
     problems,
     told,
@@ -164,16 +162,11 @@ export async function leftoversOf(cluster: LabCluster, expected: Expected = "mov
 }
 
 /** Describes the active servers with their times. */
-export function describeActiveServers(
-  seen: { observer: Observer; servers: readonly { name: string }[] },
-  startMs: number,
-  endMs: number,
-  what: "any" | "address" = "any",
-): string {
+export function describeActiveServers(cluster: LabCluster, startMs: number, endMs: number): string {
   const seconds = (ms: number) => ((ms - startMs) / 1_000).toFixed(2);
   const parts: { fromMs: number; text: string }[] = [];
-  for (const { name } of seen.servers) {
-    for (const { fromMs, toMs } of seen.observer.times(name, what)) {
+  for (const { name } of cluster.servers) {
+    for (const { fromMs, toMs } of cluster.observer.times(name)) {
       if (fromMs > endMs) continue;
       const from = fromMs <= startMs + 50 ? "0" : seconds(fromMs);
       const to = toMs >= endMs - 50 ? "" : seconds(toMs);

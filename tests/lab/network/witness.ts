@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { signalTo } from "../../kit/commands.ts";
-import { sleep } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { WITNESS } from "./kinds.ts";
 import type { Network } from "./network.ts";
 
@@ -30,12 +30,10 @@ export class LabWitness {
   /** Starts it unless it runs, and waits until it answers. */
   async start(): Promise<void> {
     if (await this.#ended()) this.#spawn();
-    for (const startedMs = performance.now(); performance.now() - startedMs < START_MS;) {
-      if (await this.answers()) return;
+    await until(`etcd answers: see ${this.#log}`, async () => {
+      if (await this.answers()) return true;
       if (await this.#ended()) throw new Error(`etcd ended at its start: see ${this.#log}`);
-      await sleep(POLL_INTERVAL_MS);
-    }
-    throw new Error(`etcd did not answer ${START_MS / 1_000} s after its start: see ${this.#log}`);
+    }, { withinMs: START_MS, everyMs: POLL_INTERVAL_MS });
   }
 
   /** kill -9. */

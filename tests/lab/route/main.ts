@@ -12,10 +12,10 @@ import { inNamespace } from "../../kit/guests/namespace.ts";
 import { addressOf, OUTSIDE } from "../../kit/guests/network.ts";
 import { useSandbox, withGuests } from "../../kit/guests/sandbox.ts";
 import { nowMs, run } from "../../kit/commands.ts";
-import { happensWithin, sleep } from "../../kit/wait.ts";
+import { totalMs } from "../../kit/intervals.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import { EC2_LATENCY_MS } from "../network/kinds.ts";
-import { Client, QUICK } from "../services/client.ts";
-import { outages } from "../services/measures.ts";
+import { QUICK, TcpClient } from "../services/client.ts";
 import { executableOf, needRoot } from "../services/options.ts";
 import { HTTP } from "../services/protocols.ts";
 
@@ -118,12 +118,12 @@ async function measure(address: Address): Promise<number[]> {
   const following = follow(address, sandbox, topology, stop.signal);
   parts.defer(() => (stop.abort(), following));
   await Promise.all(guests.all.map((guest) => setUp(guests, guest, sandbox, address)));
-  const client = parts.use(new Client(address.ip, HTTP, QUICK));
+  const client = parts.use(new TcpClient(address.ip, HTTP, QUICK));
   const served = (guest: Guest) =>
     withJournal(guest, async () => {
       const fromMs = nowMs();
       const isReady = async () => client.servedSince(fromMs) && (await guest.try("baton health")).status === 0;
-      if (!await happensWithin(WAIT_MS, isReady, 500)) throw new Error("the client is not served by a healthy cluster");
+      await until("a healthy cluster serves the client", isReady, { withinMs: WAIT_MS, everyMs: 500 });
     });
   await served(guests.guest(1));
   const outagesMs: number[] = [];
@@ -131,8 +131,7 @@ async function measure(address: Address): Promise<number[]> {
     const [to, fromMs] = [guests.guest(1 + move % 2), nowMs()];
     await to.run(`baton move main ${to.name}`, WAIT_MS);
     await served(to);
-    const gaps = outages(client.servedMs, fromMs, nowMs(), QUICK.outageMs);
-    outagesMs.push(gaps.reduce((sum, gap) => sum + gap.toMs - gap.fromMs, 0));
+    outagesMs.push(totalMs(client.outages(fromMs)));
   }
   return outagesMs;
 }

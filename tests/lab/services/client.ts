@@ -4,8 +4,9 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { connectTcp } from "../../../core/base/connect.ts";
+import { ask } from "../../kit/ask.ts";
+import { Client } from "../../kit/client.ts";
 import { nowMs } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
 import { PROMPT_MS } from "./measures.ts";
@@ -33,49 +34,29 @@ export const QUICK: Pace = { pauseMs: 20, connectMs: 50, answerMs: 250, outageMs
 /** It waits for a paused service. A new connection makes most services fork, which would keep a slow guest slow. */
 export const SLOW: Pace = { pauseMs: 200, connectMs: 300, answerMs: LONG_TIMEOUT_MS, outageMs: PROMPT_MS };
 
-/** The client. */
-export class Client implements AsyncDisposable {
-  /** The times of all good answers, by {@linkcode nowMs}. */
-  readonly servedMs: number[] = [];
-  readonly #running: Promise<unknown>;
+/** The client. It begins at once. */
+export class TcpClient extends Client {
   #connection: Deno.Conn | undefined;
-  #ended = false;
 
   constructor(private readonly address: string, private readonly protocol: Protocol, readonly pace: Pace) {
-    this.#running = Promise.all([this.#run(), this.#watchAddress()]);
-  }
-
-  /** Returns whether a good answer has come after `ms`. */
-  servedSince(ms: number): boolean {
-    return (this.servedMs.at(-1) ?? 0) > ms;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended = true;
-    this.#connection?.[Symbol.dispose]();
-    await this.#running;
+    super(pace.outageMs);
+    this.loops.signal.addEventListener("abort", () => this.#connection?.[Symbol.dispose]());
+    this.loops.repeat(pace.pauseMs, () => this.#exchange().catch(() => this.#connection = undefined));
+    this.loops.repeat(pace.pauseMs, () => this.#closeIfUnreachable());
   }
 
   #connect(port: number, withinMs: number): Promise<Deno.TcpConn> {
     return connectTcp(this.address, port, AbortSignal.timeout(withinMs));
   }
 
-  async #watchAddress(): Promise<void> {
+  async #closeIfUnreachable(): Promise<void> {
     const isWaiting = () => !this.servedSince(nowMs() - PROMPT_MS);
-    for (; !this.#ended; await sleep(this.pace.pauseMs)) {
-      const connection = this.#connection;
-      if (connection === undefined || !isWaiting()) continue;
-      try {
-        (await this.#connect(CLOSED_PORT, PROMPT_MS)).close();
-      } catch (error) {
-        if (!(error instanceof Deno.errors.ConnectionRefused) && isWaiting()) connection[Symbol.dispose]();
-      }
-    }
-  }
-
-  async #run(): Promise<void> {
-    for (; !this.#ended; await sleep(this.pace.pauseMs)) {
-      await this.#exchange().catch(() => this.#connection = undefined);
+    const connection = this.#connection;
+    if (connection === undefined || !isWaiting()) return;
+    try {
+      (await this.#connect(CLOSED_PORT, PROMPT_MS)).close();
+    } catch (error) {
+      if (!(error instanceof Deno.errors.ConnectionRefused) && isWaiting()) connection[Symbol.dispose]();
     }
   }
 
@@ -86,35 +67,12 @@ export class Client implements AsyncDisposable {
     // If the address moves while an answer is pending, its new owner resets the connection.
     connection.setKeepAlive(true);
     this.#connection = connection;
-    for (let count = 0; !this.#ended; count++) {
+    for (let count = 0; !this.loops.signal.aborted; count++) {
       if (!served.test(await ask(connection, request(count), [served, refused], this.pace.answerMs))) {
         throw new Error("refused");
       }
-      this.servedMs.push(nowMs());
+      this.answers.push({ atMs: nowMs() });
       await sleep(this.pace.pauseMs);
     }
-  }
-}
-
-/** Sends a short request, and reads until one of `ends` matches. Throws at the end of the connection or of the time. */
-export async function ask(
-  connection: Deno.Conn,
-  request: Uint8Array,
-  ends: readonly RegExp[],
-  withinMs: number,
-): Promise<string> {
-  const deadline = setTimeout(() => connection[Symbol.dispose](), withinMs);
-  try {
-    await connection.write(request);
-    const buffer = Buffer.alloc(4_096);
-    let answer = "";
-    while (!ends.some((end) => end.test(answer))) {
-      const read = await connection.read(buffer);
-      if (read === null) throw new Error("the connection has ended");
-      answer += buffer.toString("latin1", 0, read);
-    }
-    return answer;
-  } finally {
-    clearTimeout(deadline);
   }
 }

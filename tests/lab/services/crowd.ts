@@ -5,9 +5,9 @@
  * @module
  */
 import { connectTcp } from "../../../core/base/connect.ts";
+import { ask } from "../../kit/ask.ts";
 import { nowMs } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
-import { ask } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
 /** More than any service of the labs admits. */

@@ -1,5 +1,6 @@
 /** Derives the figures of an event from the times at which answers arrived. */
-import { type Interval, merged, pairwiseMs } from "../../kit/intervals.ts";
+import { type Interval, merged } from "../../kit/intervals.ts";
+import { overlapMs } from "../../kit/overlap.ts";
 import { DETECTION_MS, type Verdict } from "./manager.ts";
 
 /** A client that waits longer than this is not served. */
@@ -7,17 +8,10 @@ export const PROMPT_MS = 1_000;
 /** A server counts as active between two answers this close together. No group moves away and back so fast. */
 const ACTIVE_MS = 2_000;
 
-/** Returns the waits longer than `longMs`, including one that lasts until `toMs`. */
-export function outages(servedMs: readonly number[], fromMs: number, toMs: number, longMs: number): Interval[] {
-  const times = [fromMs, ...servedMs.filter((ms) => ms > fromMs && ms < toMs), toMs];
-  return times.slice(1).map((toMs, index) => ({ fromMs: times[index]!, toMs }))
-    .filter(({ fromMs, toMs }) => toMs - fromMs > longMs);
-}
-
 /** Returns how long two servers both answered. One answer is enough: a paused service may resume only briefly. */
 export function bothAnsweredMs(servers: readonly (readonly number[])[], fromMs: number): number {
   const active = servers.map((times) => merged(times, ACTIVE_MS).map((one) => ({ ...one, toMs: one.toMs + 1 })));
-  return pairwiseMs(active, fromMs, Infinity);
+  return overlapMs(active, fromMs);
 }
 
 /** The verdicts of all servers, asked for at `fromMs` and complete at `toMs`. */

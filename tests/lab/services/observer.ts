@@ -5,12 +5,13 @@
  * @module
  */
 import { connectTcp } from "../../../core/base/connect.ts";
+import { ask } from "../../kit/ask.ts";
 import { nowMs } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
-import type { Interval } from "../../kit/intervals.ts";
+import { Loops } from "../../kit/loops.ts";
+import { Presence } from "../../kit/overlap.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { addressOf } from "../../kit/guests/network.ts";
-import { ask } from "./client.ts";
 
 const PORT = 2223;
 /** The interval between two samples. */
@@ -51,19 +52,6 @@ while (<STDIN>) {
   };
 }
 
-/** The intervals in which something was present. */
-class Presence {
-  readonly times: Interval[] = [];
-  isThere = false;
-
-  /** Records a sample that was requested at `askedMs`, and has just arrived. */
-  note(isThere: boolean, askedMs: number): void {
-    if (isThere && this.isThere) this.times.at(-1)!.toMs = askedMs;
-    else if (isThere) this.times.push({ fromMs: nowMs(), toMs: nowMs() });
-    this.isThere = isThere;
-  }
-}
-
 /** The observer of one server. */
 export class Observer implements AsyncDisposable {
   readonly address = new Presence();
@@ -71,43 +59,34 @@ export class Observer implements AsyncDisposable {
   pid = 0;
   /** When the latest successful sample was requested. */
   seenMs = 0;
-  readonly #running: Promise<unknown>;
-  #ended = false;
+  readonly #loops = new Loops();
 
   constructor(private readonly guest: Guest) {
-    this.#running = Promise.all([this.#run(), this.#followPower()]);
+    this.#loops.repeat(SAMPLE_INTERVAL_MS, () => guest.isOn && this.#watch().catch(() => {}));
+    this.#loops.repeat(SAMPLE_INTERVAL_MS, () => this.#followPower());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended = true;
-    await this.#running;
+    await this.#loops[Symbol.asyncDispose]();
   }
 
-  async #run(): Promise<void> {
-    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
-      if (this.guest.isOn) await this.#watch().catch(() => {});
-    }
-  }
-
-  async #followPower(): Promise<void> {
-    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
-      const isUnseen = nowMs() - this.seenMs > STALE_MS;
-      if (this.guest.isOn && !isUnseen) continue;
-      this.address.note(this.address.isThere && this.guest.isOn, nowMs());
-      if (!this.guest.isOn) this.pid = 0;
-    }
+  #followPower(): void {
+    const isUnseen = nowMs() - this.seenMs > STALE_MS;
+    if (this.guest.isOn && !isUnseen) return;
+    this.address.note(this.address.isThere && this.guest.isOn, nowMs());
+    if (!this.guest.isOn) this.pid = 0;
   }
 
   async #watch(): Promise<void> {
     const hostname = addressOf(this.guest.number, "shell");
     using connection = await connectTcp(hostname, PORT, AbortSignal.timeout(1_000));
-    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
+    for (; !this.#loops.signal.aborted; await sleep(SAMPLE_INTERVAL_MS)) {
       const askedMs = nowMs();
       const answer = await ask(connection, Uint8Array.of(10), [/\n/], SAMPLE_TIMEOUT_MS);
       const [has, pid = 0] = answer.trim().split(" ").map(Number);
       this.pid = pid;
       this.seenMs = askedMs;
-      this.address.note(has === 1, askedMs);
+      this.address.note(has === 1, askedMs, nowMs());
     }
   }
 }

@@ -5,7 +5,8 @@
  * @module
  */
 import { connectTcp } from "../../../core/base/connect.ts";
-import { ask, type Pace } from "./client.ts";
+import { ask } from "../../kit/ask.ts";
+import type { Pace } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
 const REQUEST_TIMEOUT_MS = 30_000;

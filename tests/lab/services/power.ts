@@ -1,7 +1,8 @@
 /**
  * Controls the power of the guests: restarts one that has rebooted, and counts the shutdowns that no event has ordered.
  */
-import { happensWithin, sleep } from "../../kit/wait.ts";
+import { Loops } from "../../kit/loops.ts";
+import { sleep, until } from "../../kit/wait.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import type { Guests } from "../../kit/guests/guests.ts";
 import { overdueAction } from "./sysrq.ts";
@@ -14,12 +15,11 @@ export class Power implements AsyncDisposable {
   readonly actions: Guest[] = [];
   readonly #ordered = new Map<Guest, "off" | "reboot">();
   readonly #off = new Set<Guest>();
-  readonly #running: Promise<unknown>;
-  #ended = false;
+  readonly #loops = new Loops();
 
   /** `overdue` finds the power actions that a guest can't take by itself. */
   constructor(private readonly guests: Guests, private readonly overdue: typeof overdueAction = overdueAction) {
-    this.#running = Promise.all(guests.all.map((guest) => this.#watch(guest)));
+    for (const guest of guests.all) this.#loops.start(() => this.#watch(guest));
   }
 
   /** Pulls the power, until {@linkcode restore}. */
@@ -34,9 +34,7 @@ export class Power implements AsyncDisposable {
     this.#ordered.set(guest, "reboot");
     // The shutdown may end the shell before it answers.
     await guest.run("systemctl reboot --no-block", 20_000).catch(() => {});
-    if (!await happensWithin(WAIT_MS, () => !this.#ordered.has(guest))) {
-      throw new Error(`${guest.name} does not shut down`);
-    }
+    await until(`${guest.name} shuts down`, () => !this.#ordered.has(guest), { withinMs: WAIT_MS, everyMs: 20 });
     if (untilUp) await guest.up("true", WAIT_MS);
   }
 
@@ -47,12 +45,12 @@ export class Power implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended = true;
-    await this.#running;
+    await this.#loops[Symbol.asyncDispose]();
   }
 
   async #watch(guest: Guest): Promise<void> {
-    for (let onSinceMs = 0; !this.#ended; await sleep(100)) {
+    const { signal } = this.#loops;
+    for (let onSinceMs = 0; !signal.aborted; await sleep(100)) {
       const ending = guest.isOn ? await this.overdue(guest, onSinceMs) : await guest.ending();
       if (ending === undefined) continue;
       const [ordered, { reboots, forced }] = [this.#ordered.get(guest), ending];
@@ -64,8 +62,8 @@ export class Power implements AsyncDisposable {
       const lastOutput = await guest.console(200);
       await Deno.writeTextFile(`${this.guests.directory}/${guest.name}.consoles`, `${lastOutput}\n`, { append: true });
       // The helpers of a kernel hold its disks and network cards for a moment.
-      do await sleep(1_000); while (this.#off.has(guest) && !this.#ended);
-      if (this.#ended) return;
+      do await sleep(1_000); while (this.#off.has(guest) && !signal.aborted);
+      if (signal.aborted) return;
       onSinceMs = Date.now();
       await guest.switchOn();
       // Its power was pulled while it was being switched on.

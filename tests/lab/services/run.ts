@@ -1,5 +1,7 @@
 /** Runs cells (one service under one cluster manager in one event) on a cluster of their own. */
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { inDirectory } from "../../kit/directory.ts";
 import { containerImage } from "../../kit/guests/container_image.ts";
 import { GUEST_TOOLS } from "../../kit/guests/guests.ts";
 import { DEBIAN, type Release } from "../../kit/guests/image.ts";
@@ -42,15 +44,14 @@ export async function prepare(cells: readonly Cell[], release: Release): Promise
 }
 
 /** Returns the results, without cells that could not be measured. `lane` numbers the clusters that run at once. */
-export async function playCluster(cells: readonly Cell[], run: Run, lane = 0): Promise<Result[]> {
-  const results = await Deno.makeTempFile();
-  try {
+export function playCluster(cells: readonly Cell[], run: Run, lane = 0): Promise<Result[]> {
+  return inDirectory(async (directory) => {
+    const results = join(directory, "results.json");
+    await Deno.writeTextFile(results, "");
     const job: Job = { ...run, cells, results };
     const release = backEndOf(cells[0]!) === "kernel" ? 12 : run.release;
     const env = { BATON_EXECUTABLE: run.executable, [JOB]: String(lane), [DEBIAN]: String(release) };
     await inNamespace(["run", "-A", "-q", WORKER, JSON.stringify(job)], env, "inherit", cells.length * CELL_MS);
     return JSON.parse(await Deno.readTextFile(results) || "[]");
-  } finally {
-    await Deno.remove(results);
-  }
+  });
 }

@@ -5,8 +5,9 @@
  * @module
  */
 import { connectTcp } from "../../../core/base/connect.ts";
+import { ask } from "../../kit/ask.ts";
 import { happensWithin, sleep } from "../../kit/wait.ts";
-import { ask, LONG_TIMEOUT_MS } from "./client.ts";
+import { LONG_TIMEOUT_MS } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
 export const SESSIONS = 50;

@@ -6,7 +6,8 @@
  */
 import { Etcd } from "../../interop/independent/etcd.ts";
 import { nowMs } from "../../kit/commands.ts";
-import { happensWithin, sleep } from "../../kit/wait.ts";
+import { longestMs } from "../../kit/intervals.ts";
+import { happensWithin, sleep, until } from "../../kit/wait.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { startContainers } from "../../kit/guests/container.ts";
 import type { Guests } from "../../kit/guests/guests.ts";
@@ -14,12 +15,12 @@ import { startKernels } from "../../kit/guests/kernel.ts";
 import { WITH_SERVICES } from "../../kit/guests/kernel_image.ts";
 import { addressOf, OUTSIDE } from "../../kit/guests/network.ts";
 import { startBaton } from "./baton.ts";
-import { Client, type Pace, QUICK, SLOW } from "./client.ts";
+import { type Pace, QUICK, SLOW, TcpClient } from "./client.ts";
 import { journalCopy } from "./journal.ts";
 import { startScript } from "./script.ts";
 import { startDns } from "./dns.ts";
 import type { Column, Manager, Roles } from "./manager.ts";
-import { outages, PROMPT_MS } from "./measures.ts";
+import { PROMPT_MS } from "./measures.ts";
 import { Observer, observerFiles } from "./observer.ts";
 import { startPacemaker } from "./pacemaker.ts";
 import { Power } from "./power.ts";
@@ -49,11 +50,11 @@ function filesOf(guest: Guest, service: Service): Record<string, string> {
 
 /** The site. */
 export class Site implements AsyncDisposable {
-  readonly client: Client;
+  readonly client: TcpClient;
   readonly sessions: Sessions | undefined;
   readonly observers: ReadonlyMap<Guest, Observer>;
   /** Clients of each server's own address, on the network that is never cut. They wait for a paused service. */
-  readonly probes: ReadonlyMap<Guest, Client>;
+  readonly probes: ReadonlyMap<Guest, TcpClient>;
   readonly power: Power;
   /** There is none before {@linkcode manage}. */
   manager!: Manager;
@@ -68,13 +69,13 @@ export class Site implements AsyncDisposable {
   ) {
     const { protocol, scored } = service;
     const pace: Pace = backEnd === "container" ? QUICK : SLOW;
-    this.client = parts.use(new Client(ADDRESS, scored?.workload.protocol ?? protocol, pace));
+    this.client = parts.use(new TcpClient(ADDRESS, scored?.workload.protocol ?? protocol, pace));
     this.sessions = scored && parts.use(new Sessions(ADDRESS, scored.workload));
     this.observers = new Map(guests.all.map((guest) => [guest, parts.use(new Observer(guest))]));
     // A service that elects its own leader is itself responsible for preventing an overlap.
     const probed = service.elects ? [] : guests.all;
     this.probes = new Map(
-      probed.map((guest) => [guest, parts.use(new Client(addressOf(guest.number, "shell"), protocol, SLOW))]),
+      probed.map((guest) => [guest, parts.use(new TcpClient(addressOf(guest.number, "shell"), protocol, SLOW))]),
     );
     this.power = parts.use(new Power(guests));
   }
@@ -124,14 +125,14 @@ export class Site implements AsyncDisposable {
     const fromMs = nowMs();
     await guest.run(`${down} && ${up}`);
     await this.until("the service has restarted", () => this.isServed(guest));
-    const gaps = outages(this.client.servedMs, fromMs, nowMs(), this.client.pace.outageMs);
+    const outages = this.client.outages(fromMs);
     await guest.run(down);
-    return Math.max(0, ...gaps.map(({ fromMs, toMs }) => toMs - fromMs));
+    return longestMs(outages);
   }
 
   /** Waits until something is true. Throws with `what` if that takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>, everyMs = 50): Promise<void> {
-    if (!await happensWithin(WAIT_MS, isTrue, everyMs)) throw new Error(`not within ${WAIT_MS / 1_000} s: ${what}`);
+    await until(what, isTrue, { withinMs: WAIT_MS, everyMs });
   }
 
   /** Waits until the client is served, `by` this server or by any. Returns false if that takes too long. */

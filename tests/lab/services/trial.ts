@@ -6,11 +6,12 @@
  */
 import { nowMs } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
-import { pairwiseMs } from "../../kit/intervals.ts";
+import { longestMs, totalMs } from "../../kit/intervals.ts";
+import { overlapMs } from "../../kit/overlap.ts";
 import { EVENTS, type LabEvent } from "./events.ts";
 import { backEndOf, type Cell, type Figures } from "./judge.ts";
 import type { Roles, Verdict } from "./manager.ts";
-import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "./measures.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, unnoticedMs } from "./measures.ts";
 import { logsOf } from "./journal.ts";
 import { PatientClient } from "./patient_client.ts";
 import { ADDRESS, SERVICES } from "./services.ts";
@@ -132,20 +133,18 @@ async function measure(site: Site, roles: Roles, event: LabEvent): Promise<Measu
     after = await site.rest().catch((thrown: Error) => void (error = thrown.message));
   }
   const toMs = nowMs();
-  const down = outages(client.servedMs, fromMs, toMs, client.pace.outageMs);
-  const lengths = down.map(({ fromMs, toMs }) => toMs - fromMs);
-  const longestMs = Math.max(0, ...lengths);
+  const down = client.outages(fromMs, toMs);
   const stopped = !active.isOn || active.pid !== before.kernel || observer.pid !== pid;
   // After an outage, TCP may wait as long again before it retransmits.
   const [dropped, failedRequests] = await Promise.all([
-    sessions?.end(recovered && !stopped ? longestMs + ANSWER_MS : 3_000),
+    sessions?.end(recovered && !stopped ? longestMs(down) + ANSWER_MS : 3_000),
     recovered ? patient?.end() : undefined,
   ]);
   const takenMs = event.failsOver && standby &&
     observers.get(standby)!.address.times.find((one) => one.fromMs > fromMs)?.fromMs;
   const figures: Figures = {
-    downMs: lengths.reduce((sum, ms) => sum + ms, 0),
-    longestMs,
+    downMs: totalMs(down),
+    longestMs: longestMs(down),
     recovered,
     dropped,
     failedRequests,
@@ -156,7 +155,7 @@ async function measure(site: Site, roles: Roles, event: LabEvent): Promise<Measu
     lostAddress: !observer.address.isThere || observer.address.times.length > before.addresses,
     powerActions: power.actions.length - before.actions,
     overlapMs: Math.ceil(Math.max(
-      pairwiseMs([...observers.values()].map(({ address }) => address.times), fromMs, Infinity),
+      overlapMs([...observers.values()].map(({ address }) => address.times), fromMs),
       bothAnsweredMs([...probes.values()].map(({ servedMs }) => servedMs), fromMs),
     )),
     health: manager.health &&

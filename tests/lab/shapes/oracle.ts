@@ -4,6 +4,8 @@
  * @module
  */
 import type { Brief } from "../../../core/status/brief.ts";
+import type { Interval } from "../../kit/intervals.ts";
+import { beginsDuring } from "../../kit/overlap.ts";
 import { API_RULES } from "./api_rules.ts";
 import {
   failoversDue,
@@ -41,6 +43,7 @@ const SWITCH_FIRED = /"kind":"switch-fired"|"switchAgoMs":\d/;
 const PAUSED = /\bPausing\b|\b(?:is|was|had|has|Baton) paused\b/;
 
 const brief = (text: string): string => text.replaceAll(/\s+/g, " ").trim().slice(0, 300);
+const lifeOf = ({ actsMs }: Run): Interval => ({ fromMs: actsMs[0]!, toMs: actsMs.at(-1)! });
 
 /** The rules by their names. Each returns its violations. */
 export const RULES = {
@@ -50,7 +53,7 @@ export const RULES = {
       runs.filter((next) =>
         next !== old && next.group === old.group &&
         (next.server !== old.server || (next.role === old.role && !restartsBesideItself(plan, old.group))) &&
-        next.actsMs[0]! >= old.actsMs[0]! && old.actsMs.at(-1)! > next.actsMs[0]!
+        beginsDuring(lifeOf(next), lifeOf(old))
       ).slice(0, 1).map((next) =>
         `${old.group}: the ${next.role} began on ${next.server} at ${seconds(next.actsMs[0]!)}, and the ${old.role} ` +
         `acted on ${old.server} until ${seconds(old.actsMs.at(-1)!)}`

@@ -16,7 +16,7 @@ import type { Guest } from "../../kit/guests/guest.ts";
 import { addressOf, OUTSIDE } from "../../kit/guests/network.ts";
 import { useSandbox, withGuests } from "../../kit/guests/sandbox.ts";
 import { run } from "../../kit/commands.ts";
-import { sleep } from "../../kit/wait.ts";
+import { Loops } from "../../kit/loops.ts";
 import { EC2_LATENCY_MS } from "../network/kinds.ts";
 import { API_FAULTS, type ApiFault } from "./api_faults.ts";
 import { VIP } from "./groups.ts";
@@ -30,15 +30,16 @@ const FOLLOW_MS = 50;
 export class Region implements AsyncDisposable {
   readonly #calls: Call[] = [];
   readonly #faults: number[] = [];
-  readonly #following: Promise<void>;
-  #ended = false;
+  readonly #loops = new Loops();
+  /** The address of the server to which this machine routes the VIP. */
+  #routed: string | undefined;
 
   private constructor(
     private readonly type: CloudAddress,
     private readonly topology: Topology,
     private readonly sandbox: Sandbox,
   ) {
-    this.#following = this.#follow();
+    this.#loops.repeat(FOLLOW_MS, () => this.#follow());
   }
 
   /** Starts a region whose instances are these two guests. The address leads to the first. */
@@ -97,21 +98,17 @@ export class Region implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended = true;
-    await this.#following.finally(() => this.sandbox.close());
+    await this.#loops[Symbol.asyncDispose]().finally(() => this.sandbox.close());
   }
 
   /** Plays the VPC's router, and saves the calls before the mock's short log drops them. */
   async #follow(): Promise<void> {
-    let routed: string | undefined;
-    for (; !this.#ended; await sleep(FOLLOW_MS)) {
-      // The log has the calls to S3 too.
-      this.#calls.push(...this.sandbox.calls.list().filter(({ params }) => !("bucket" in params)));
-      this.sandbox.calls.clear();
-      const via = this.target()?.privateIp;
-      if (this.type !== "aws-vip" || via === routed) continue;
-      routed = via;
-      await run(["ip", "route", "replace", ...via ? [VIP, "via", via] : ["blackhole", VIP]]);
-    }
+    // The log has the calls to S3 too.
+    this.#calls.push(...this.sandbox.calls.list().filter(({ params }) => !("bucket" in params)));
+    this.sandbox.calls.clear();
+    const via = this.target()?.privateIp;
+    if (this.type !== "aws-vip" || via === this.#routed) return;
+    this.#routed = via;
+    await run(["ip", "route", "replace", ...via ? [VIP, "via", via] : ["blackhole", VIP]]);
   }
 }

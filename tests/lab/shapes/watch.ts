@@ -5,10 +5,10 @@
  */
 import { connectTcp } from "../../../core/base/connect.ts";
 import type { Brief } from "../../../core/status/brief.ts";
+import { ask } from "../../kit/ask.ts";
 import { nowMs } from "../../kit/commands.ts";
-import { sleep } from "../../kit/wait.ts";
+import { Loops } from "../../kit/loops.ts";
 import { queryAgent } from "../services/agent.ts";
-import { ask } from "../services/client.ts";
 import type { Backend } from "./backend.ts";
 import type { Group } from "./groups.ts";
 import type { Region } from "./region.ts";
@@ -28,8 +28,7 @@ const LASTING = "recovery-loop";
 /** The observer. Its times are those of {@linkcode nowMs}. */
 export class Watch implements AsyncDisposable {
   readonly samples: Sample[] = [];
-  readonly #running: Promise<void>;
-  #ended = false;
+  readonly #loops = new Loops();
 
   constructor(
     private readonly backend: Backend,
@@ -37,7 +36,7 @@ export class Watch implements AsyncDisposable {
     private readonly hasAgents: boolean,
     private readonly region?: Region,
   ) {
-    this.#running = this.#run();
+    this.#loops.repeat(SAMPLE_INTERVAL_MS, () => this.#sample());
   }
 
   /** Returns the server that served a group in the latest sample. */
@@ -67,8 +66,7 @@ export class Watch implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ended = true;
-    await this.#running;
+    await this.#loops[Symbol.asyncDispose]();
   }
 
   #flaw({ agents, served }: Sample): string | undefined {
@@ -88,18 +86,16 @@ export class Watch implements AsyncDisposable {
     return undefined;
   }
 
-  async #run(): Promise<void> {
-    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
-      const [atMs, leadsTo] = [nowMs(), this.region?.target()?.name];
-      const [agents, served] = await Promise.all([
-        answers(
-          this.backend.guests.all.filter(({ isOn }) => isOn && this.hasAgents),
-          (guest) => queryAgent<Brief>(guest, "summary", ANSWER_MS),
-        ),
-        answers(this.groups, (group) => group.shape.isPeriodic ? this.#actor(group) : this.#responder(group)),
-      ]);
-      this.samples.push({ atMs, agents, served, ...leadsTo && { leadsTo } });
-    }
+  async #sample(): Promise<void> {
+    const [atMs, leadsTo] = [nowMs(), this.region?.target()?.name];
+    const [agents, served] = await Promise.all([
+      answers(
+        this.backend.guests.all.filter(({ isOn }) => isOn && this.hasAgents),
+        (guest) => queryAgent<Brief>(guest, "summary", ANSWER_MS),
+      ),
+      answers(this.groups, (group) => group.shape.isPeriodic ? this.#actor(group) : this.#responder(group)),
+    ]);
+    this.samples.push({ atMs, agents, served, ...leadsTo && { leadsTo } });
   }
 
   #responder(group: Group): Promise<string> {

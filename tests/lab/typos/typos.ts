@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { isScalar, parseDocument, visit } from "yaml";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { nowMs } from "../../kit/commands.ts";
+import { totalMs } from "../../kit/intervals.ts";
 import { happensWithin, sleep } from "../../kit/wait.ts";
-import { outages } from "../services/measures.ts";
 import { SERVICES } from "../services/services.ts";
 import { type BackEnd, Site } from "../services/site.ts";
 
@@ -76,8 +76,7 @@ export function testTypos(name: string, backEnd: BackEnd, keys = /./): void {
       const tookMs = nowMs() - fromMs, isCommitted = await generation() !== before;
       if (isCommitted) await sleep(WATCH_MS);
       const hasRecovered = await happensWithin(key in UNKNOWABLE ? WATCH_MS : RECOVERY_MS, isHealthy, 250);
-      const gaps = outages(site.client.servedMs, fromMs, nowMs(), site.client.pace.outageMs);
-      const downMs = gaps.reduce((sum, gap) => sum + gap.toMs - gap.fromMs, 0);
+      const downMs = totalMs(site.client.outages(fromMs));
       const fate = status === 0 ? "accepted" : isCommitted ? "failed after its commit" : "refused";
       const harm = hasRecovered ? "" : `; NOT SERVED with a standby (${UNKNOWABLE[key] ?? "a failure"})`;
       const [took, down] = [tookMs, downMs].map((ms) => (ms / 1_000).toFixed(1));

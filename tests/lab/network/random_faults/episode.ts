@@ -8,7 +8,8 @@ import { OUTAGE_MS, RECOVERY_MS } from "../bounds.ts";
 import type { LabCluster } from "../cluster.ts";
 import { nowMs } from "../../../kit/commands.ts";
 import { happensWithin, sleep } from "../../../kit/wait.ts";
-import { type Interval, pairwiseMs } from "../../../kit/intervals.ts";
+import { type Interval, longestMs } from "../../../kit/intervals.ts";
+import { overlapMs } from "../../../kit/overlap.ts";
 import { WITNESS } from "../kinds.ts";
 import { describeActiveServers } from "../trial.ts";
 import { longestAbleMs } from "./ability.ts";
@@ -145,7 +146,7 @@ export async function episode(
       })),
       wellMs,
       ...activeServers.measured,
-      slowDiskMs: longestMs(slow),
+      slowDiskMs: Math.round(longestMs(slow)),
       problems,
       journal,
     },
@@ -166,16 +167,15 @@ async function judgeActiveServers(
   measured: Pick<Episode, "twoCarriedMs" | "twoAnsweredMs" | "longestBlindMs" | "starvedMs">;
 }> {
   const problems: string[] = [];
-  const twoCarriedMs = Math.round(cluster.observer.twoMs(0, Infinity).any);
-  const longestBlindMs = longestMs(cluster.observer.pauses);
-  const starvedMs = longestMs(cluster.observer.starved);
+  const twoCarriedMs = Math.round(cluster.observer.overlapMs());
+  const longestBlindMs = Math.round(longestMs(cluster.observer.pauses));
+  const starvedMs = Math.round(longestMs(cluster.observer.starved));
   // Immediately, so that no sample is dropped unchecked.
   cluster.observer.forget();
   if (twoCarriedMs > 0) problems.push(`two carried for ${twoCarriedMs} ms`);
-  const there = cluster.servers.map(({ name }) => cluster.client.answeringThere(name));
-  const twoAnsweredMs = Math.round(pairwiseMs(there, 0, Infinity));
+  const twoAnsweredMs = Math.round(overlapMs(cluster.client.activity("givenMs")));
   if (twoAnsweredMs > 0) problems.push(`two answered at their own addresses for ${twoAnsweredMs} ms`);
-  const answers = cluster.client.acknowledged.filter(({ atMs }) => atMs > sinceMs && atMs <= endMs);
+  const answers = cluster.client.answers.filter(({ atMs }) => atMs > sinceMs && atMs <= endMs);
   problems.push(...ledger.inOrder(answers), ...ledger.onDisk(answers, lines));
   for (const server of cluster.servers) {
     const power = await server.power();
@@ -184,14 +184,10 @@ async function judgeActiveServers(
   return { problems, measured: { twoCarriedMs, twoAnsweredMs, longestBlindMs, starvedMs } };
 }
 
-function longestMs(intervals: readonly Interval[]): number {
-  return Math.round(Math.max(0, ...intervals.map(({ fromMs, toMs }) => toMs - fromMs)));
-}
-
 /** When its disk or one client kept the service waiting, on the clock of the lab. */
 function slowDisks({ cluster, logs }: Scene): Interval[] {
   // The response with the least delay shows the offset between the clocks.
-  const aheadMs = Math.min(...cluster.client.acknowledged.map(({ atMs, givenMs }) => atMs - givenMs));
+  const aheadMs = Math.min(...cluster.client.answers.map(({ atMs, givenMs }) => atMs - givenMs));
   return logs.slow.map(({ fromMs, toMs }) => ({ fromMs: fromMs + aheadMs, toMs: toMs + aheadMs }));
 }
 
@@ -201,9 +197,8 @@ function outagesSeen(
   sinceMs: number,
   endMs: number,
 ): Outage[] {
-  const moments = client.acknowledged.map(({ atMs }) => atMs);
   const pauses = [...client.pauses, ...observer.pauses, ...observer.starved, ...slow];
-  return outagesOf(moments, pauses, sinceMs, endMs, OUTAGE_MS);
+  return outagesOf(client.servedMs, pauses, sinceMs, endMs, OUTAGE_MS);
 }
 
 /** Checks that an outage was caused by a fault, and ended once some server was able to run the group. */
@@ -228,7 +223,7 @@ function judgeOutage(
     problems.push(`${at} went on although a server could have carried for ${ableMs} ms; ${RECOVERY_MS} are the most`);
   }
   // The second of two faults may come before the active server has switched to its other voter.
-  const who = cluster.client.acknowledged.findLast(({ atMs }) => atMs <= outage.fromMs)?.who;
+  const who = cluster.client.answers.findLast(({ atMs }) => atMs <= outage.fromMs)?.who;
   const wholeMs = outage.toMs - startMs;
   const within = { fromMs: startMs, toMs: outage.toMs };
   if (drawn.strikes.length === 1 && who !== undefined && longestAbleMs([who], voters, broken, within) >= wholeMs) {

@@ -6,7 +6,7 @@
  */
 import type { LabCluster } from "../cluster.ts";
 import { nowMs, signalTo } from "../../../kit/commands.ts";
-import { happensWithin, sleep } from "../../../kit/wait.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 import { WITNESS } from "../kinds.ts";
 import type { Direction } from "../network.ts";
 import type { LabServer } from "../server.ts";
@@ -60,8 +60,10 @@ export class FaultInjector {
         await server.kill();
         await last();
         server.start();
-        const up = await happensWithin(STARTED_MS, async () => (await server.status()) !== null);
-        if (!up) throw new Error(`the agent of ${server.name} does not answer ${STARTED_MS} ms after its start`);
+        await until(`the agent of ${server.name} answers`, () => server.status(), {
+          withinMs: STARTED_MS,
+          everyMs: 20,
+        });
         return;
       }
       case "pause":

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Interval, overlapMs } from "../../../kit/intervals.ts";
+import { gaps, type Interval, totalMs } from "../../../kit/intervals.ts";
 
 /** A time without an acknowledgement. */
 export interface Outage extends Interval {
@@ -25,14 +25,10 @@ export function outagesOf(
   toMs: number,
   leastMs: number,
 ): Outage[] {
-  const found: Outage[] = [];
-  let before = moments.findLast((ms) => ms <= fromMs) ?? fromMs;
-  for (const ms of [...moments.filter((ms) => ms > fromMs && ms < toMs), toMs]) {
-    const blindMs = ms - before <= leastMs ? 0 : overlapMs([{ fromMs: before, toMs: ms }], united(pauses), before, ms);
-    if (ms - before - blindMs > leastMs) found.push({ fromMs: before, toMs: ms, blindMs });
-    before = ms;
-  }
-  return found;
+  const busy = united(pauses);
+  return gaps(moments, moments.findLast((ms) => ms <= fromMs) ?? fromMs, toMs, leastMs)
+    .map((gap) => ({ ...gap, blindMs: totalMs(busy, gap.fromMs, gap.toMs) }))
+    .filter((outage) => lengthMs(outage) > leastMs);
 }
 
 /** How long it was, without the times in which the machine was too busy. In milliseconds. */

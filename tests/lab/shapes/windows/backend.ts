@@ -12,7 +12,7 @@ import { sleep } from "../../../kit/wait.ts";
 import { LATEST, windowsExecutableOf } from "../../../e2e/releases/releases.ts";
 import { startWindowsServers, type WindowsServer } from "../../windows/lab/server.ts";
 import { STATUS_PORT } from "../../services/agent.ts";
-import { ask } from "../../services/client.ts";
+import { ask } from "../../../kit/ask.ts";
 import { attempt, type Backend, COMMAND_MS, everywhere } from "../backend.ts";
 import { filesOf, filled, type Group } from "../groups.ts";
 import type { Plan, Step } from "../plan.ts";
