@@ -12,7 +12,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { CallLog } from "./ec2/calls.ts";
 import type { Cloud } from "./ec2/cloud.ts";
-import { parseFault } from "./ec2/fault_spec.ts";
 import type { Faults } from "./ec2/faults.ts";
 import type { Zone } from "./ec2/model.ts";
 import type { ImdsMode, SandboxImds } from "./imds.ts";
@@ -73,7 +72,7 @@ async function route(controlled: Controlled, request: IncomingMessage): Promise<
     case "POST faults": {
       const body = await json(request);
       // All are checked before the first becomes active.
-      const specs = (Array.isArray(body) ? body : [body]).map(parseFault);
+      const specs = (Array.isArray(body) ? body : [body]).map((one) => controlled.faults.check(one));
       return { ids: specs.map((spec) => controlled.faults.add(spec)) };
     }
     case "DELETE faults": {

@@ -5,6 +5,7 @@
  */
 import { startControl } from "./control.ts";
 import { CredentialIssuer } from "./credentials.ts";
+import { ACTIONS } from "./ec2/actions.ts";
 import { CallLog } from "./ec2/calls.ts";
 import { Cloud } from "./ec2/cloud.ts";
 import { Faults } from "./ec2/faults.ts";
@@ -15,9 +16,10 @@ import { startGlobalServices } from "./global_services.ts";
 import { type SandboxImds, startImds } from "./imds.ts";
 import type { Listener } from "./listener.ts";
 import { Roles, type RoleSpec } from "./roles.ts";
-import { type HostedZone, Zones } from "./route53.ts";
-import { Buckets, type BucketTable } from "./s3.ts";
+import { type HostedZone, ROUTE53_ACTIONS, Zones } from "./route53.ts";
+import { Buckets, type BucketTable, S3_ACTIONS } from "./s3.ts";
 import { startS3 } from "./s3_server.ts";
+import { STS_ACTIONS } from "./sts.ts";
 import { Timers } from "./timers.ts";
 import type { Topology } from "./topology.ts";
 
@@ -119,7 +121,9 @@ export async function startSandbox(topology: Topology, options: SandboxOptions =
   });
   const credentials = new CredentialIssuer({ lifeMs: options.credentialLifeMs ?? 6 * 3_600_000, now });
   const roles = new Roles(options.roles ?? {});
-  const shared: Ec2Shared = { cloud, faults: new Faults(), calls: new CallLog(), credentials, roles, timers };
+  const actions = [...Object.keys(ACTIONS), ...S3_ACTIONS, ...ROUTE53_ACTIONS, ...STS_ACTIONS];
+  const faults = new Faults(topology.servers.map(({ name }) => name), actions);
+  const shared: Ec2Shared = { cloud, faults, calls: new CallLog(), credentials, roles, timers };
   const zones = new Zones(structuredClone(options.zones ?? []), { syncMs: options.zoneSyncMs ?? 500, now });
 
   const buckets = new Buckets(

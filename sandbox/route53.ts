@@ -20,6 +20,14 @@ export interface HostedZone {
 const NAMESPACE = "https://route53.amazonaws.com/doc/2013-04-01/";
 const PREFIX = "/2013-04-01";
 
+/** The names of the supported actions. */
+export const ROUTE53_ACTIONS = [
+  "ChangeResourceRecordSets",
+  "ListResourceRecordSets",
+  "ListHostedZonesByName",
+  "GetChange",
+] as const;
+
 /** The zones of a sandbox. Plain data, so that tests can read and change it. */
 export class Zones {
   readonly #changes = new Map<string, number>();
@@ -32,7 +40,7 @@ export class Zones {
   ) {}
 
   /** Returns the action of a request, for faults and permissions, or undefined when there is none. */
-  static actionOf(method: string, path: string): string | undefined {
+  static actionOf(method: string, path: string): typeof ROUTE53_ACTIONS[number] | undefined {
     if (/^\/2013-04-01\/hostedzone\/[^/]+\/rrset\/?$/.test(path)) {
       return method === "POST" ? "ChangeResourceRecordSets" : method === "GET" ? "ListResourceRecordSets" : undefined;
     }

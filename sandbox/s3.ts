@@ -24,6 +24,9 @@ const ACTIONS = {
   bucket: { HEAD: "HeadBucket", PUT: "CreateBucket" },
 } as const;
 
+/** The names of the supported actions. */
+export const S3_ACTIONS: readonly string[] = Object.values(ACTIONS).flatMap((byMethod) => Object.values(byMethod));
+
 /** A parsed request. */
 export interface BucketRequest {
   action: string;

@@ -10,6 +10,8 @@ import { elements } from "./ec2/xml.ts";
 import { assumed, type Roles } from "./roles.ts";
 
 const VERSION = "2011-06-15";
+/** The names of the supported actions. */
+export const STS_ACTIONS: readonly string[] = ["AssumeRole"];
 
 /** The caller, and the available roles. */
 export interface StsParts {
@@ -22,7 +24,7 @@ export interface StsParts {
 
 /** Returns the body of the answer. Throws STS's error when the request is refused. */
 export function assumeRole(query: Query, requestId: string, parts: StsParts): string {
-  if (query.action !== "AssumeRole" || query.version !== VERSION) {
+  if (!STS_ACTIONS.includes(query.action) || query.version !== VERSION) {
     throw new Ec2Error("InvalidAction", `Could not find operation ${query.action} for version ${query.version}`);
   }
   const arn = query.required("RoleArn");

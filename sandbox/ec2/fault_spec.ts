@@ -1,5 +1,5 @@
 /**
- * Validates fault specifications that arrive as JSON, with a message for each problem.
+ * Validates the form of a fault specification, with a message for each problem.
  *
  * @module
  */

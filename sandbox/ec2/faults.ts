@@ -4,6 +4,7 @@
  * @module
  */
 import { Ec2Error, throttled } from "./errors.ts";
+import { parseFault } from "./fault_spec.ts";
 
 /**
  * The kinds of faults:
@@ -56,8 +57,24 @@ export class Faults {
   #faults: ActiveFault[] = [];
   #nextId = 1;
 
-  /** Activates a fault. Returns its id, with which it can be removed. */
+  constructor(private readonly servers: readonly string[], private readonly actions: readonly string[]) {}
+
+  /** Returns a fault, or throws a `TypeError`. One with an unknown name would silently affect no call. */
+  check(value: unknown): FaultSpec {
+    const spec = parseFault(value);
+    const { server, action } = spec;
+    if (server !== undefined && !this.servers.includes(server)) {
+      throw new TypeError(`server is ${JSON.stringify(server)}: it must be one of ${this.servers.join(", ")}`);
+    }
+    if (action !== undefined && !this.actions.some((known) => matches(action, known))) {
+      throw new TypeError(`action is ${JSON.stringify(action)}: it matches no action of the sandbox`);
+    }
+    return spec;
+  }
+
+  /** Checks a fault and activates it. Returns its id, with which it can be removed. */
   add(spec: FaultSpec): number {
+    this.check(spec);
     if (this.#faults.length >= MAX_FAULTS) throw new Error(`no more than ${MAX_FAULTS} faults can be active at once`);
     const id = this.#nextId++;
     this.#faults.push({ ...spec, id });
@@ -112,7 +129,11 @@ export class Faults {
 function hits(fault: FaultSpec, server: string, action: string): boolean {
   if (fault.server !== undefined && fault.server !== server) return false;
   if (fault.kind === "unreachable" || fault.action === undefined) return true;
-  return new RegExp(`^${fault.action.replace(/[^\w*]/g, "").replaceAll("*", ".*")}$`).test(action);
+  return matches(fault.action, action);
+}
+
+function matches(pattern: string, action: string): boolean {
+  return new RegExp(`^${pattern.replace(/[^\w*]/g, "").replaceAll("*", ".*")}$`).test(action);
 }
 
 function outcomeOf(fault: Exclude<FaultSpec, { kind: "latency" | "stale" }>): FaultEffects["outcome"] {

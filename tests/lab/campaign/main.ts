@@ -45,6 +45,7 @@ const options = taskOptions(USAGE, {
 });
 
 if (options.drawn && options.aws) refuse("--drawn and --aws exclude each other");
+if (options.shrink !== undefined && options.replay !== undefined) refuse("--shrink and --replay exclude each other");
 
 function ofSeed(seed: number): Episode {
   if (options.aws) return { name: `aws/${seed}`, plan: drawAwsPlan(seed) };

@@ -2,10 +2,11 @@
 import { fileURLToPath } from "node:url";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { buildExecutable } from "../../e2e/build/executable.ts";
-import { ensureTools, whyUnsupported } from "../../kit/tools.ts";
+import { ensureTools } from "../../kit/tools.ts";
 import { KERNEL_TOOLS } from "../../kit/guests/kernel.ts";
 import { kernelImage } from "../../kit/guests/kernel_image.ts";
 import { inNamespace } from "../../kit/guests/namespace.ts";
+import { needRoot, refuse } from "../services/options.ts";
 import type { Vote } from "./cluster.ts";
 import { SINGLE_FAULTS } from "./faults.ts";
 import { draw, FAULTS, play, type Result, type Turn } from "./trial.ts";
@@ -39,16 +40,12 @@ const options = taskOptions(USAGE, {
   inside: { type: "boolean", default: false },
 });
 
-function refuse(why: string): never {
-  console.error(why);
-  Deno.exit(2);
-}
-
 function wantedTurns(): Turn[] {
   const [count, seed] = [Number(options.faults), Number(options.seed)];
   if (![count, seed].every((number) => Number.isSafeInteger(number) && number > 0) || count > 1_000) {
     refuse("--faults is a whole number from 1 to 1000, and --seed one above 0");
   }
+  if (options.table && options.only !== undefined) refuse("--table and --only exclude each other");
   const names = options.table ? Object.keys(FAULTS) : options.only?.split(",");
   const unknown = names?.find((name) => !Object.hasOwn(FAULTS, name));
   if (unknown !== undefined) refuse(`there is no fault ${unknown}; these exist:\n${Object.keys(FAULTS).join("\n")}`);
@@ -99,8 +96,7 @@ async function main(): Promise<number> {
   const { vote } = options;
   if (vote !== "witness" && vote !== "tie-breaker") refuse("--vote is witness or tie-breaker");
   if (options.inside) return await runTrial(turns, vote);
-  const reason = whyUnsupported();
-  if (reason !== undefined) refuse(reason);
+  needRoot();
   await ensureTools({ ...KERNEL_TOOLS, etcd: "etcd-server", psql: "postgresql-client", sfdisk: "fdisk" });
   await kernelImage();
   const built = await buildExecutable();

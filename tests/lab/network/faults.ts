@@ -11,18 +11,20 @@ import { arbiterOf, type Kind, KINDS, WITNESS } from "./kinds.ts";
 import type { Direction } from "./network.ts";
 import type { LabServer } from "./server.ts";
 
-/** The outcome that the group must have. */
-export type Expected =
+/** The outcomes that a fault can demand of the group. */
+export const OUTCOMES = [
   /** The active server keeps the group. */
-  | "stays"
+  "stays",
   /** The active server keeps the group, or another takes over cleanly: the fault lasts about as long as the lease. */
-  | "either"
+  "either",
   /** Another server takes over. */
-  | "moves"
+  "moves",
   /** No server runs the group while the fault lasts, because none has a majority. */
-  | "stops"
+  "stops",
   /** The limit of a weak vote: both servers run the group until the network heals, and then detect the split brain. */
-  | "splits";
+  "splits",
+] as const;
+export type Expected = typeof OUTCOMES[number];
 
 /** The servers at the start of a fault. */
 export interface Scene {

@@ -7,13 +7,13 @@
  */
 import { join } from "node:path";
 import { LabCluster } from "./cluster.ts";
-import { FAULTS } from "./faults.ts";
 import { type Kill, killOnce } from "./kills.ts";
 import type { Kind } from "./kinds.ts";
 import { runRandomFaults } from "./random_faults/lane.ts";
 import type { Episode } from "./random_faults/episode.ts";
 import type { Network } from "./network.ts";
 import { randomOf } from "../../kit/random.ts";
+import { faultOf } from "./selection.ts";
 import { type Row, trial } from "./trial.ts";
 
 /** The task of a lane. */
@@ -63,11 +63,7 @@ async function faults(
   report: (result: LaneResult) => void,
 ): Promise<void> {
   for (let round = 0; round < work.runs; round++) {
-    for (
-      const fault of FAULTS.filter(({ name, clusters }) =>
-        clusters.includes(work.cluster) && work.faults.includes(name)
-      )
-    ) {
+    for (const fault of work.faults.map((name) => faultOf(work.cluster, name))) {
       const row = await trial(cluster, fault);
       report({ row });
       if (row.problems.length > 0) console.error(`${fault.name}, ${row.system}:\n${await cluster.logs(25)}`);

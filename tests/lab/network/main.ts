@@ -8,13 +8,14 @@ import { linesOf, signalTo } from "../../kit/commands.ts";
 import { sleep } from "../../kit/wait.ts";
 import type { Episode } from "./random_faults/episode.ts";
 import { describeFailedEpisode, describeLoad, distributions, distributionTable } from "./random_faults/report.ts";
-import { FAULTS } from "./faults.ts";
 import type { Kill } from "./kills.ts";
-import { AWS, hostsOf, type Kind, KINDS, LABELS } from "./kinds.ts";
+import { AWS, hostsOf, KINDS, LABELS } from "./kinds.ts";
 import { kindOf, type LaneOrder, type LaneResult, type Work } from "./lane.ts";
 import { Network, removeNamespaces } from "./network.ts";
+import { select, type Selection } from "./selection.ts";
 import { table } from "./table.ts";
-import { ensureTools, whyUnsupported } from "../../kit/tools.ts";
+import { ensureTools } from "../../kit/tools.ts";
+import { needRoot, refuse } from "../services/options.ts";
 import type { Row } from "./trial.ts";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 
@@ -33,7 +34,8 @@ deno task suite tests/lab/network --faults N [--from N] [--seed N] ...
 Runs real agents in network namespaces, with real addresses, pings and cuts
 (tests/lab/network/README.md). Needs Linux and root.
 
-  --only FAULT       only faults with this text in their name
+  --only FAULT       only faults with this text in their name, or those of one
+                     cluster, such as "baton 2+w"
   --runs N           how often; default 1
   --kills N          kills at drawn moments in each run; default 50
   --faults N         N random faults instead of the listed ones
@@ -83,28 +85,20 @@ class Lab {
 
   constructor(private readonly directory: string, private readonly runs: number, private readonly seed: number) {}
 
-  async run(only: string | undefined, networks: number, kills: number): Promise<void> {
-    const table = (cluster: Kind): Work[] => {
-      const faults = FAULTS.filter(({ name, clusters }) =>
-        clusters.includes(cluster) && (only === undefined || only === LABELS[cluster] || name.includes(only))
-      ).map(({ name }) => name);
-      return faults.length === 0 ? [] : [{ kind: "faults", cluster, faults, runs: this.runs }];
-    };
-    const tables = KINDS.map(table);
-    const first = tables.flat().length === 1 ? distribute(tables.flat()[0]!, networks) : tables;
+  async run({ faults, hasKills }: Selection, networks: number, kills: number): Promise<void> {
+    const tables = faults.map(({ cluster, names }): Work => ({
+      kind: "faults",
+      cluster,
+      faults: names,
+      runs: this.runs,
+    }));
+    const first = tables.length === 1 ? distribute(tables[0]!, networks) : tables.map((work) => [work]);
     const share = Math.ceil((kills * this.runs) / KILL_LANES);
     const then: Work[][] = [];
-    if (only === undefined || "kills".includes(only)) {
+    if (hasKills) {
       for (let lane = 0, left = kills * this.runs; left > 0; lane++, left -= share) {
         then.push([{ kind: "kills", seed: this.seed + lane, count: Math.min(share, left) }]);
       }
-    }
-    if (first.flat().length + then.length === 0) {
-      throw new Error(
-        `there is no fault ${only}; there are ${Object.values(LABELS).join(", ")}, kills, ${
-          FAULTS.map(({ name }) => name).join(", ")
-        }`,
-      );
     }
     // The faults of the table are measured, so little else runs beside them; the kills only have to be survived.
     await this.#runInParallel(first, "a");
@@ -201,11 +195,13 @@ class Lab {
 }
 
 async function main(): Promise<number> {
-  const reason = whyUnsupported();
-  if (reason !== undefined) {
-    console.error(reason);
-    return 2;
+  let selection: Selection;
+  try {
+    selection = select(values.only);
+  } catch (error) {
+    refuse((error as Error).message);
   }
+  if (values.only !== undefined && values.faults !== undefined) refuse("--only and --faults exclude each other");
   const runs = Number(values.runs);
   const faults = values.faults === undefined ? undefined : Number(values.faults);
   const from = Number(values.from);
@@ -213,14 +209,13 @@ async function main(): Promise<number> {
   const kills = Number(values.kills);
   const seed = values.seed === undefined ? crypto.getRandomValues(new Uint32Array(1))[0]! : Number(values.seed);
   if (!Number.isSafeInteger(runs) || runs < 1 || !Number.isSafeInteger(seed)) {
-    console.error("--runs and --seed are whole numbers; --runs is at least 1");
-    return 2;
+    refuse("--runs and --seed are whole numbers; --runs is at least 1");
   }
   const counts = [...(faults === undefined ? [] : [faults]), networks, kills, from + 1];
   if (counts.some((count) => !Number.isSafeInteger(count) || count < 1)) {
-    console.error("--faults, --kills and --networks are whole numbers of at least 1, --from is at least 0");
-    return 2;
+    refuse("--faults, --kills and --networks are whole numbers of at least 1, --from is at least 0");
   }
+  needRoot();
   await ensureTools();
   const directory = await Deno.makeTempDir({ prefix: "baton-lab-" });
   const lab = new Lab(directory, runs, seed);
@@ -233,7 +228,7 @@ async function main(): Promise<number> {
   }
   const startedMs = performance.now();
   try {
-    if (faults === undefined) await lab.run(values.only, networks, kills);
+    if (faults === undefined) await lab.run(selection, networks, kills);
     else {
       console.log(`${faults} drawn faults, seed ${seed}`);
       await lab.runRandom(faults, from, networks);

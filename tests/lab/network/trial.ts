@@ -7,7 +7,7 @@ import { FAILOVER_MS, WITNESS_FAILOVER_MS } from "./bounds.ts";
 import type { LabCluster } from "./cluster.ts";
 import { nowMs } from "../../kit/commands.ts";
 import { happensWithin, sleep } from "../../kit/wait.ts";
-import type { Expected, LabFault } from "./faults.ts";
+import { type Expected, type LabFault, OUTCOMES } from "./faults.ts";
 import { overlapMs } from "../../kit/overlap.ts";
 import { LABELS } from "./kinds.ts";
 import { reportedBy, type ReportedFault } from "./reported_outage.ts";
@@ -45,9 +45,10 @@ const ANSWER_NOISE_MS = 30;
 
 /** Injects a fault, observes the cluster, heals it, and judges the result. */
 export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> {
+  const expected = fault.expected(cluster.kind);
+  if (!OUTCOMES.includes(expected)) throw new Error(`there is no outcome "${expected}"`);
   const activeServer = await cluster.settle();
   const peers = cluster.servers.filter((server) => server !== activeServer);
-  const expected = fault.expected(cluster.kind);
   const problems: string[] = [];
   cluster.client.forget(nowMs() - 1_000);
   cluster.observer.forget();

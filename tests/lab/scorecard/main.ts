@@ -75,10 +75,10 @@ async function measure(name: TableName): Promise<boolean> {
 }
 
 async function main(): Promise<number> {
-  const names = options.render ? [] : chosen(options.table, Object.keys(TABLES) as TableName[]);
+  const names = chosen(options.table, Object.keys(TABLES) as TableName[]);
   if (!options.render) needRoot();
   let hasPassed = true;
-  for (const name of names) hasPassed = await measure(name) && hasPassed;
+  for (const name of options.render ? [] : names) hasPassed = await measure(name) && hasPassed;
   for (const page of PAGES) await Deno.writeTextFile(page, rendered(await Deno.readTextFile(page)));
   return hasPassed ? 0 : 1;
 }

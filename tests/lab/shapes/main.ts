@@ -68,6 +68,7 @@ function wantedEpisodes(): Episode[] {
   const { only, events } = options;
   const seed = whole("seed", options.seed);
   const sabotages = (Object.keys(RULES) as Rule[]).map((rule) => sabotageOf(rule, seed));
+  if (options.sabotages && (only ?? events) !== undefined) refuse("--sabotages excludes --only and --events");
   if (options.sabotages) return sabotages;
   const shapes = [...Object.keys(SHAPES), ...drawnShapes(seed), ...only?.match(/drawn-\d+/g) ?? []];
   const cells = applicable(

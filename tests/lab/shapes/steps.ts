@@ -176,7 +176,15 @@ export function commandOf({ verb, group, server }: Step, place = 0): string {
     case "suspend":
     case "resume":
       return `baton ${verb} ${group ?? server}`;
-    default:
+    case "move":
+    case "drain":
+    case "freeze":
+    case "thaw":
+    case "stop":
+    case "start":
       return ["baton", verb, group, server, WAIT].filter(Boolean).join(" ");
+    default:
+      // Baton would refuse it too, but the oracle lets a command fail in a plan of several steps.
+      throw new Error(`there is no command "${verb}"`);
   }
 }

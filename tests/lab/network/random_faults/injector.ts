@@ -87,6 +87,8 @@ export class FaultInjector {
         witness?.pause();
         await last();
         return await witness?.resume();
+      default:
+        throw unknown(strike);
     }
   }
 
@@ -128,8 +130,14 @@ export class FaultInjector {
       case "witness stop":
       case "witness pause":
         return [{ host: WITNESS.name }];
+      default:
+        throw unknown(strike);
     }
   }
+}
+
+function unknown({ kind }: { kind: string }): Error {
+  return new Error(`there is no fault "${kind}"`);
 }
 
 function directions(sender: string, receiver: string, way: CutDirection, turned = false): Direction[] {
