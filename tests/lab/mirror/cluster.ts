@@ -14,9 +14,10 @@ import type { Guest } from "../../kit/guests/guest.ts";
 import type { Guests } from "../../kit/guests/guests.ts";
 import { type Kernel, startKernels } from "../../kit/guests/kernel.ts";
 import { addressOf, type GuestNetwork, OUTSIDE } from "../../kit/guests/network.ts";
+import { exposeAgent, queryAgent, STATUS_PORT } from "../services/agent.ts";
 import { DatabaseClient } from "./client.ts";
 import { Observer } from "./observer.ts";
-import { filesOf, STATUS_PORT } from "./units.ts";
+import { serverFiles } from "./units.ts";
 
 /** The third vote. */
 export type Vote = "witness" | "tie-breaker";
@@ -98,12 +99,13 @@ export class MirrorCluster implements AsyncDisposable {
     await Promise.all(servers.map(async (guest) => {
       await guest.partition(0, 160);
       await guest.partition(1, 100);
-      for (const [path, text] of Object.entries(filesOf(guest.name))) await guest.write(path, text);
+      await guest.writeAll(serverFiles());
       await install(guests, guest, clusterFile(servers, this.vote, this.etcd));
       await this.replaceExecutable(guest);
       await guest.run(`mkdir /data && systemd-tmpfiles --create disks.conf &&
-        systemctl mask -q systemd-networkd-wait-online --no-reload &&
-        systemctl enable -q --now --no-block look.socket status.socket baton && sync`);
+        systemctl mask -q systemd-networkd-wait-online --no-reload`);
+      await exposeAgent(guest);
+      await guest.run("systemctl enable -q --now --no-block look.socket baton && sync");
       await this.until(`the agent of ${guest.name} answers`, async () => await this.group(guest) !== undefined);
     }));
     await this.#adopt(servers[0]!, servers[1]!);
@@ -139,18 +141,6 @@ export class MirrorCluster implements AsyncDisposable {
     return guest.run(`baton ${command}`, WAIT_MS);
   }
 
-  /** Returns the answer of an agent to `GET /api/v1/PATH`; undefined if there is none. */
-  async read<Answer>(guest: Guest, path: string): Promise<Answer | undefined> {
-    try {
-      const url = `http://${addressOf(guest.number, "shell")}:${STATUS_PORT}/api/v1/${path}`;
-      const response = await fetch(url, { signal: AbortSignal.timeout(DETECTION_MS) });
-      const answer = await response.json();
-      return response.ok ? answer : undefined;
-    } catch {
-      return undefined;
-    }
-  }
-
   /** Asks a server's agent to recover its replica, and returns the agent's message. Throws if it refuses. */
   async recoverMirror(guest: Guest, dryRun: boolean): Promise<string> {
     const token = (await guest.run("cat /var/lib/baton/operator.token")).trim();
@@ -170,7 +160,8 @@ export class MirrorCluster implements AsyncDisposable {
 
   /** Returns the group as a server sees it; undefined if its agent does not answer. */
   async group(guest: Guest): Promise<GroupView | undefined> {
-    return (await this.read<{ view: { groups: GroupView[] } }>(guest, "status"))?.view.groups[0];
+    const status = await queryAgent<{ view: { groups: GroupView[] } }>(guest, "status").catch(() => undefined);
+    return status?.view.groups[0];
   }
 
   /** Returns how long the start of the mirror disk took in the latest failover, in milliseconds. */

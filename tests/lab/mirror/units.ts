@@ -1,14 +1,12 @@
 /**
- * The systemd units of a server in the mirror lab: its database, and two ports through which the lab observes it.
- * Neither starts a program for each request, which is slow in a guest.
+ * The systemd units of a server in the mirror lab: its database, and the port through which the lab observes it.
+ * That port starts no program for each request, which is slow in a guest.
  *
  * @module
  */
 
 /** Each line to this port is answered with the mounts, the database's state, DRBD's new events, and a NUL. */
 export const SAMPLE_PORT = 2223;
-/** This port leads to the status endpoint. */
-export const STATUS_PORT = 2224;
 
 const DATABASE = `exec setpriv --reuid postgres --regid postgres --clear-groups \\
   /usr/lib/postgresql/15/bin/postgres -D /data/db -c config_file=/etc/db/postgresql.conf
@@ -25,11 +23,9 @@ autovacuum = off
 recovery_init_sync_method = syncfs
 `;
 
-/** Returns the files of the server `name`, by their paths. */
-export function filesOf(name: string): Record<string, string> {
+/** Returns the files of a server, by their paths. */
+export function serverFiles(): Record<string, string> {
   const units = "/etc/systemd/system";
-  const log = `StandardOutput=append:/host/${name}.log\n`;
-  const socket = (rest: string) => `[Socket]\n${rest}\n[Install]\nWantedBy=sockets.target\n`;
   return {
     // As disks without a write cache. With one, DRBD 8.4 can lose track of a flush (`plugins/mirror-disk/monitor.ts`).
     "/etc/tmpfiles.d/disks.conf": "w /sys/block/ubd?/queue/write_cache - - - - write through\n",
@@ -39,8 +35,6 @@ export function filesOf(name: string): Record<string, string> {
     // As in "Starting the Database Server" of PostgreSQL's manual.
     [`${units}/db.service`]:
       "[Service]\nType=notify\nExecStart=/bin/sh /etc/db/start\nKillMode=mixed\nKillSignal=SIGINT\n",
-    // The log outlives a loss of power there.
-    [`${units}/baton.service.d/log.conf`]: `[Service]\n${log}`,
     "/opt/lab/look": `while read -r _; do
       # In real time, so that each event is in the pipe before this shell runs again. Baton must load the module itself.
       if [ -z "$events" ] && read -r module </sys/module/drbd/initstate && [ $module = live ]; then
@@ -57,10 +51,9 @@ export function filesOf(name: string): Record<string, string> {
       done <$db/cgroup.procs
       printf 'frozen:%s runnable:%s %s\\0' "$frozen" "$runnable" "\${mounts//$'\\n'/ }$drbd"
     done`,
-    [`${units}/look.socket`]: socket(`ListenStream=${SAMPLE_PORT}\nAccept=yes\nNoDelay=yes`),
+    [`${units}/look.socket`]:
+      `[Socket]\nListenStream=${SAMPLE_PORT}\nAccept=yes\nNoDelay=yes\n[Install]\nWantedBy=sockets.target\n`,
     [`${units}/look@.service`]:
       "[Service]\nExecStart=-/bin/bash /opt/lab/look\nStandardInput=socket\nStandardError=null\n",
-    [`${units}/status.socket`]: socket(`ListenStream=${STATUS_PORT}`),
-    [`${units}/status.service`]: "[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd 127.0.0.1:7711\n",
   };
 }
