@@ -52,3 +52,8 @@ export async function* linesOf(output: ReadableStream<Uint8Array<ArrayBuffer>>):
     yield* lines;
   }
 }
+
+/** Appends a program's output to a file as it comes. A file's own stream would hold it back until the program ends. */
+export async function appendOutput(output: ReadableStream<Uint8Array>, path: string): Promise<void> {
+  for await (const bytes of output) await Deno.writeFile(path, bytes, { append: true });
+}

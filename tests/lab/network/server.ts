@@ -11,7 +11,7 @@ import { recordsIn } from "../../../core/features/history/record_schema.ts";
 import type { HistoryQuery } from "../../../core/features/history/store.ts";
 import type { SeenStatus } from "../../../sandbox/demo/machine.ts";
 import type { AgentApi } from "./agent_api.ts";
-import { run, signalTo } from "../../kit/commands.ts";
+import { appendOutput, run, signalTo } from "../../kit/commands.ts";
 import { until } from "../../kit/wait.ts";
 import type { Network } from "./network.ts";
 
@@ -86,9 +86,8 @@ export class LabServer {
   /** Starts the agent. */
   start(): void {
     if (this.#agent) throw new Error(`the agent of ${this.name} runs already`);
-    const log = Deno.openSync(join(this.parts.directory, "agent.log"), { append: true, create: true });
     const agent = this.#agent = this.#command(["run", "-c", this.#config, "--server", this.name], "piped").spawn();
-    agent.stderr.pipeTo(log.writable).catch(() => {});
+    appendOutput(agent.stderr, join(this.parts.directory, "agent.log")).catch(() => {});
     this.#agentEnded = false;
     this.#ending = agent.status.then(() => {
       if (this.#agent === agent) this.#agentEnded = true;

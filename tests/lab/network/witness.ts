@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import { signalTo } from "../../kit/commands.ts";
+import { appendOutput, signalTo } from "../../kit/commands.ts";
 import { sleep, until } from "../../kit/wait.ts";
 import { WITNESS } from "./kinds.ts";
 import type { Network } from "./network.ts";
@@ -82,7 +82,6 @@ export class LabWitness {
 
   #spawn(): void {
     const peers = "http://127.0.0.1:2380";
-    const log = Deno.openSync(this.#log, { append: true, create: true });
     const etcd = this.#process = new Deno.Command("ip", {
       args: [
         ...["netns", "exec", this.network.namespace(WITNESS.name), "etcd"],
@@ -95,7 +94,7 @@ export class LabWitness {
       stdout: "null",
       stderr: "piped",
     }).spawn();
-    etcd.stderr.pipeTo(log.writable).catch(() => {});
+    appendOutput(etcd.stderr, this.#log).catch(() => {});
     this.#status = etcd.status.then(() => {
       this.#process = null;
     });
