@@ -24,7 +24,8 @@ import { Timers } from "./timers.ts";
 import type { Topology } from "./topology.ts";
 
 export type { Call, CallLog } from "./ec2/calls.ts";
-export type { ActiveFault, Faults, FaultSpec } from "./ec2/faults.ts";
+export type { FaultSpec } from "./ec2/fault_spec.ts";
+export type { ActiveFault, Faults } from "./ec2/faults.ts";
 export type { Region } from "./ec2/model.ts";
 export type { ImdsMode, SandboxImds } from "./imds.ts";
 export type { HostedZone } from "./route53.ts";

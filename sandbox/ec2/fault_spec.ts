@@ -1,9 +1,42 @@
 /**
- * Validates the form of a fault specification, with a message for each problem.
+ * The specification of a fault, and its validation with a message for each problem.
  *
  * @module
  */
-import type { FaultKind, FaultScope, FaultSpec } from "./faults.ts";
+
+/**
+ * The kinds of faults:
+ *
+ * - `latency`: the call takes effect on arrival, and its answer comes `ms` later.
+ * - `throttle`: RequestLimitExceeded. `error`: the error with `code`.
+ * - `hang`: the call has no effect and no answer; the connection stays open until the client closes it.
+ * - `stale`: reads see the region as it was `ms` ago.
+ * - `lost`: the call takes effect, and then the connection is closed without an answer.
+ * - `late`: the call takes effect `ms` after its arrival, whether or not the client still waits; it gets no answer.
+ * - `unreachable`: connections are reset at once. It can't be limited to an action, because none has been sent yet.
+ */
+export type FaultKind =
+  | { kind: "latency"; ms: number }
+  | { kind: "throttle" }
+  | { kind: "error"; code: string; message?: string; status?: number }
+  | { kind: "hang" }
+  | { kind: "stale"; ms: number }
+  | { kind: "lost" }
+  | { kind: "late"; ms: number }
+  | { kind: "unreachable" };
+
+/** The scope of a fault. */
+export interface FaultScope {
+  /** The affected server. Absent: all. */
+  server?: string;
+  /** The affected action, with `*` for any text. Absent: all. */
+  action?: string;
+  /** The number of affected calls. Absent: until the fault is removed. */
+  count?: number;
+}
+
+/** A requested fault. */
+export type FaultSpec = FaultKind & FaultScope;
 
 const KINDS: Record<FaultKind["kind"], { needs: string[]; may: string[] }> = {
   latency: { needs: ["ms"], may: [] },
