@@ -33,7 +33,7 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
       assert.equal(Deno.readTextFileSync(file("server2")), "running");
       pair.host("server1").start();
       await waitForStatus("server1", new RegExp(`orders +online +${keeper}`));
-      assert.ok(!seen.has("stopped"), [...seen].join());
+      assert.ok(!seen.has("stopped"), await pair.logs());
       const other = keeper === "server1" ? "server2" : "server1";
       assert.equal(Deno.readTextFileSync(file(other)).trim(), "stopped");
 

@@ -77,8 +77,9 @@ export class Site implements AsyncDisposable {
     for (const server of site.servers) {
       const options = { mac: `02:00:00:00:00:0${server.name}`, env: { AWS_EC2_METADATA_DISABLED: "true" } };
       server.machine = await site.cluster.add(server.name, file, options);
-      await server.start();
     }
+    // A Redis connects to the relay at once, which looks at all machines.
+    for (const server of site.servers) await server.start();
     return site;
   }
 
