@@ -15,8 +15,8 @@ const CELLS_PER_CLUSTER = 13;
 
 const CONTAINER_JOBS = 4;
 /**
- * A cluster has two kernels, and each needs a whole processor. Baton runs with its default timing, so it rightly stops a
- * service whose server stands still while another cluster computes.
+ * A cluster has two kernels, and each needs a whole processor. With less, a server stands still while another cluster
+ * computes, and a cell measures that overload instead of its event.
  */
 const KERNEL_JOBS = Math.max(1, Math.floor(availableParallelism() / 2));
 
