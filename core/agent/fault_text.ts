@@ -5,6 +5,7 @@
  * @module
  */
 import { isTimeout } from "../base/deadline.ts";
+import type { Failure } from "../cluster/events.ts";
 import { formatWithCode, shownCode } from "../cluster/numbers.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
@@ -52,4 +53,10 @@ export function faultText(thrown: unknown): string {
 export function rawMessageOf(error: unknown): string {
   if (error instanceof Fault) return error.remedy === "" ? error.message : `${error.message}; ${error.remedy}`;
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns an error as the failure of an order, for the engine. */
+export function failureOf(error: unknown): Failure {
+  const timedOut = isTimeout(error);
+  return { ...failureDetailsOf(error), ...(timedOut ? { timedOut } : {}) };
 }

@@ -5,7 +5,8 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
+import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
+import type { GroupOrdersExtras } from "../../../core/agent/groups/local_group.ts";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
 import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/self_fencing.ts";
 import type { Event } from "../../../core/cluster/events.ts";

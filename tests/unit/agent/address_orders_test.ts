@@ -3,7 +3,8 @@
  * stop.
  */
 import assert from "node:assert/strict";
-import type { GroupOrder, GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
+import type { GroupOrder } from "../../../core/agent/groups/group_orders.ts";
+import type { GroupOrdersExtras } from "../../../core/agent/groups/local_group.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
 import { down, recording, selfFencing, up, withOrders } from "./group_orders_bench.ts";

@@ -1,7 +1,8 @@
 /** A test fixture that executes the engine's commands for one group (start, stop, self-fence) on a fake machine. */
 import assert from "node:assert/strict";
 import type { CloudCalls } from "../../../core/agent/contexts.ts";
-import { type GroupOrder, GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
+import { type GroupOrder, GroupOrders } from "../../../core/agent/groups/group_orders.ts";
+import type { GroupOrdersExtras } from "../../../core/agent/groups/local_group.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import { contextsOn, FakeOs, group, resource } from "./helpers.ts";

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { CloudCalls } from "../../../core/agent/contexts.ts";
-import type { GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
+import type { GroupOrdersExtras } from "../../../core/agent/groups/local_group.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import { until } from "../../kit/wait.ts";
 import { down, recording, up, withOrders } from "./group_orders_bench.ts";
