@@ -102,7 +102,7 @@ function describeSelfFencing({ timing: { stopMs }, emergencyStop: action }: Clus
     `stop time: a server has ${duration(stopMs)} to stop its groups after its lease expires. The agent tries first, ` +
     `for up to ${formatMaximum(wholeMs)}. If a resource is still running after that, ${rest}. ` +
     "The times of these steps are rounded down",
-    `stop steps: in an emergency stop, the agent has ${formatMaximum(addressesMs)} to remove IP addresses, ` +
+    `stop steps: during self-fencing, the agent has ${formatMaximum(addressesMs)} to remove IP addresses, ` +
     `${formatMaximum(stopsMs)} to run stop commands, ${formatMaximum(killMs)} to kill processes, and ${
       formatMaximum(againMs)
     } to retry ` +

@@ -276,18 +276,17 @@ const MESSAGES: Formatters<JournalEvents> = {
   "deactivation-failed": ({ resource, failure, again }) =>
     `Failed to stop the resource ${resource}. ${quoted(failure)}${again ? " Retrying." : ""}`,
   "released": ({ group }) => `Released ${group}: this server no longer holds the group.`,
-  "lease-lost": ({ group, why, pauses }) =>
-    `${pauses ? "Pausing" : "Emergency stop (self-fencing) of"} ${group}: ${clause(why)}.`,
+  "lease-lost": ({ group, why, pauses }) => `${pauses ? "Pausing" : "Self-fencing"} ${group}: ${clause(why)}.`,
   ...pauseMessages(clause),
   ...RESTART_MESSAGES,
-  "emergency-stopped": ({ group }) => `The emergency stop is complete: all resources of ${group} are stopped.`,
+  "emergency-stopped": ({ group }) => `Self-fencing is complete: all resources of ${group} are stopped.`,
   "emergency-stop-failed": ({ group, why, again }) =>
     joinClauses([
-      `The emergency stop of the group ${group} failed: ${clause(why)}`,
+      `Self-fencing of the group ${group} failed: ${clause(why)}`,
       ...again === undefined ? [] : [clause(again)],
     ]) + ".",
   "emergency-stop-withheld": ({ group, why, again }) =>
-    joinClauses([`The emergency stop of the group ${group} failed: ${clause(why)}`, clause(again)]) + ".",
+    joinClauses([`Self-fencing of the group ${group} failed: ${clause(why)}`, clause(again)]) + ".",
   "dual-active": ({ group, carriers: activeServers, stops }) =>
     `Split brain: ${group} is active on two servers, ${activeServersText(activeServers)}. ` +
     `${stops === null ? "Both are" : `${stops} is`} stopping it.`,
@@ -333,10 +332,10 @@ const MESSAGES: Formatters<JournalEvents> = {
     `${by} raised the cluster version to ${version}. ` +
     "Servers can no longer be downgraded to an earlier release.",
   "emergency-stop-relaxed": ({ group }) =>
-    `The emergency stop of ${group} is no longer urgent: a majority has confirmed that no other server runs the ` +
+    `Self-fencing of ${group} is no longer urgent: a majority has confirmed that no other server runs the ` +
     "group. Baton finishes stopping the group with the normal stop timeouts.",
   "emergency-stop-resumed": ({ group, why }) =>
-    `Emergency stop (self-fencing) of ${group}: ${clause(why)}. Another server is waiting to take over, ` +
+    `Self-fencing ${group}: ${clause(why)}. Another server is waiting to take over, ` +
     "so Baton now forces the group's resources to stop.",
   "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${conditionText(is)}.`,
   "drain-moves": ({ group, drained, to }) =>

@@ -9,7 +9,7 @@ export const SWITCH_MESSAGES: Formatters<SwitchJournalEvents> = {
   "peer-died": ({ peer, group }) =>
     `The agent of ${peer} has died. Its helper process has stopped ${group}, so another server may take over.`,
   "switch-fired": ({ group }) =>
-    `Emergency stop (self-fencing) of ${group}: Baton's helper process got no keepalive signal from the agent in ` +
+    `Self-fencing ${group}: Baton's helper process got no keepalive signal from the agent in ` +
     "time, and stopped the group. The agent is still running, so find out what delayed or blocked its signals.",
   "switch-tied": ({ group, message }) =>
     `If the agent is killed, its helper process might be killed too. That helper must survive to stop the group ` +

@@ -73,7 +73,7 @@ export class RecoveryScripts {
   selfFence(group: string): void {
     for (const { groups, stop } of this.#running) {
       if (groups === "all" || groups === group) {
-        stop.abort(new DOMException(`aborted by the emergency stop of group ${group}`, "AbortError"));
+        stop.abort(new DOMException(`aborted by the self-fencing of group ${group}`, "AbortError"));
       }
     }
   }

@@ -344,7 +344,7 @@ export class Systemd implements ServiceControl {
     signal.throwIfAborted();
     if (this.#isFenced(service)) {
       throw new Error(
-        `the start of the service ${service} was aborted by an emergency stop (for example, after a loss of quorum)`,
+        `the start of the service ${service} was aborted by self-fencing (for example, after a loss of quorum)`,
       );
     }
     if (killFenced(before).length > 0) {

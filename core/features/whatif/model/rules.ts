@@ -260,7 +260,7 @@ const slowStop: Rule = (scenario, { trace }, group) => {
     text:
       `stopping the groups takes ${measured(needMs)}, but a server that has lost its lease has only ${
         measured(spec.timing.stopMs * SELF_FENCING_SHARE)
-      } to stop them. After that, the server takes its emergency action (\`emergencyStop: ${spec.emergencyStop}\`). ` +
+      } to stop them. After that, the server takes the configured action (\`emergencyStop: ${spec.emergencyStop}\`). ` +
       "A longer detection time leaves more time to stop the groups",
     remedies: [
       remedies.withTiming(scenario, timingFor(detectionMs), `with \`timing: { detection: ${detectionMs / 1_000}s }\``),

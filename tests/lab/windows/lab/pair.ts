@@ -171,7 +171,7 @@ ${more}`.replaceAll("\n", "\r\n");
         "the emergency stop has succeeded",
         () => timeOf("all resources of shop are stopped") !== undefined,
       );
-      return timeOf("all resources of shop are stopped")! - timeOf("Emergency stop (self-fencing) of shop")!;
+      return timeOf("all resources of shop are stopped")! - timeOf("Self-fencing shop")!;
     } finally {
       signalTo(this.linux.pid!, "SIGCONT");
       await this.gateway.answer(true);
