@@ -9,7 +9,7 @@
  *
  * Some fields keep older names, because `baton debug state` prints them and some are persisted: `editions` are the
  * configuration revisions, `copies` the replicas of mirrored data, and fields that begin with `told` or `said` hold
- * what was last logged.
+ * what was last logged. `state_text.ts` lists the fields that are printed under another name.
  *
  * @module
  */

@@ -54,6 +54,12 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "why",
 ]);
 
+/** The fields that are written under the name with which a release has printed them as JSON. */
+const PRINTED_NAMES: ReadonlyMap<string, string> = new Map([
+  ["attemptOrderedMs", "fencedMs"],
+  ["fenceDeadlineMs", "fencedMs"],
+]);
+
 /** The clock of a reason's fields, which are never timestamps. */
 const NO_CLOCK = "";
 
@@ -91,7 +97,7 @@ function fieldOf(name: string): Field {
   if (known) return known;
   const isTime = name.endsWith("Ms") && !DURATION_FIELDS.has(name);
   const field = {
-    label: `${JSON.stringify(name)}:`,
+    label: `${JSON.stringify(PRINTED_NAMES.get(name) ?? name)}:`,
     isTime,
     isMessage: MESSAGE_FIELDS.has(name),
     names: [],

@@ -80,8 +80,8 @@ function formatLoad({ groups, commands }: StopLoad): string {
 }
 
 /** Returns the time that all stop scripts and services have together during self-fencing, in milliseconds. */
-function stopsMsOf({ emergencyStop: selfFencing }: Pick<ClusterConfig, "emergencyStop">, stopMs: number): number {
-  return selfFencingBudget(agentSelfFenceMs(Math.floor(stopMs * SELF_FENCING_SHARE), selfFencing)).stopsMs;
+function stopsMsOf({ emergencyStop: powerAction }: Pick<ClusterConfig, "emergencyStop">, stopMs: number): number {
+  return selfFencingBudget(agentSelfFenceMs(Math.floor(stopMs * SELF_FENCING_SHARE), powerAction)).stopsMs;
 }
 
 /**

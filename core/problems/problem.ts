@@ -48,6 +48,7 @@ export interface Subject {
  */
 export interface OfflineServer {
   server: string;
+  /** True if it has left the cluster gracefully. */
   left: boolean;
   /** The time since its last heartbeat; null if none was ever received. */
   silentMs: number | null;
@@ -79,9 +80,11 @@ export interface MissingVotes {
   unheard: readonly string[];
   /** True if it may also vote once an operator has confirmed that those servers are off. */
   orOff: boolean;
+  /** The servers that are not online. */
   away: OfflineServer[];
-  /** Reachable servers whose votes do not count here, and (`without`) those that currently have no vote. */
+  /** Reachable servers whose votes do not count here, because they don't acknowledge its heartbeats. */
   unconfirmed: string[];
+  /** Reachable servers that currently have no vote. */
   without: string[];
   /** The error message of the witness or tie-breaker, if it is unreachable. */
   witness: string | null;

@@ -27,10 +27,8 @@ interface Firing {
 
 /** The switch of a group on a machine. */
 export class DeadMansSwitch {
-  /**
-   * The state that the agent has reported: normal (`calm`), self-fencing (`hurried`), or `fenced`.
-   */
-  state: "calm" | "hurried" | "fenced" = "calm";
+  /** The state of the group, as the agent has last reported it. */
+  state: "normal" | "self-fencing" | "fenced" = "normal";
   /** True from a confirmed pause until the group resumes. The agent may then stall for one more lease time. */
   toleratesLongerStall = false;
   /** When the last resort begins, in true time (the simulation's global time, not the machine's clock). */
@@ -59,7 +57,8 @@ export class DeadMansSwitch {
   }
 
   /**
-   * Fires, unless it is already firing. Its commands take `share` of the stop time. `down` runs when the group is down.
+   * Fires, unless it is already firing. Its commands take `share` of the stop time. `onDown` runs when the group is
+   * down.
    */
   fire(share: number, onDown: () => void): void {
     if (this.#firing) return;
@@ -70,21 +69,22 @@ export class DeadMansSwitch {
       killsFirst: timing.killsFirst,
       commands: this.host.started.size,
     };
-    const reported = { hurried: state !== "calm", fenced: state === "fenced", deadlineMs: this.#deadlineMs };
+    const report = { hurried: state !== "normal", fenced: state === "fenced", deadlineMs: this.#deadlineMs };
     const mayPowerOff = this.#mayPowerOff();
-    this.#deadlineMs = firingDeadlineMs(times, reported, mayPowerOff, world.nowMs);
-    const offMs = POWER_SHARE * powerMs(timing.stopMs, timing.stopTimeMs);
+    this.#deadlineMs = firingDeadlineMs(times, report, mayPowerOff, world.nowMs);
+    const powerOffMs = POWER_SHARE * powerMs(timing.stopMs, timing.stopTimeMs);
     let workMs = Math.min(share * timing.stopMs, WORK_SHARE * Math.max(0, this.#deadlineMs - world.nowMs));
     const firing: Firing = this.#firing = { cancelRun() {}, waiting: [] };
-    const run: SwitchPort["run"] = (job, fenced, done) => {
+    const run: SwitchPort["run"] = (job, onFenced, done) => {
       firing.cancelRun = this.host.run({
         ...job,
         workMs,
-        isPunctual: true,
-        othersMs: () => this.#deadlineMs + offMs,
-        report: fenced,
-        done: (left) => left.length === 0 ? done(true) : machine.after(STEP_MS, () => done(false)),
+        fitsLastAttempt: true,
+        bySwitch: { takeoverMs: () => this.#deadlineMs + powerOffMs },
+        report: onFenced,
+        done: (failures) => failures.length === 0 ? done(true) : machine.after(STEP_MS, () => done(false)),
       });
+      // Only the first run has work to do. A retry merely finds out whether it is done.
       workMs = 0;
     };
     const port: SwitchPort = {
@@ -94,9 +94,9 @@ export class DeadMansSwitch {
       // There is nothing to clean up here: a simulated stop fails only while the service that depends on the resource
       // still runs.
       cleanUp: (_budgetMs, done) => machine.after(STEP_MS, done),
-      lastResort: mayPowerOff ? () => this.#powerOff(offMs) : undefined,
+      lastResort: mayPowerOff ? () => this.#powerOff(powerOffMs) : undefined,
     };
-    firing.rules = fireSwitch(times, { ...reported, deadlineMs: this.#deadlineMs }, port, (isDown) => {
+    firing.rules = fireSwitch(times, { ...report, deadlineMs: this.#deadlineMs }, port, (isDown) => {
       if (isDown) onDown();
       this.disarm();
     });
@@ -113,15 +113,15 @@ export class DeadMansSwitch {
     const firing = this.#firing;
     this.#firing = null;
     this.#deadlineMs = -Infinity;
-    this.state = "calm";
+    this.state = "normal";
     firing?.rules?.cancel();
     firing?.cancelRun();
     for (const then of firing?.waiting ?? []) then();
   }
 
   #mayPowerOff(): boolean {
-    const { noPower, spec: { emergencyStop: selfFencing, groups } } = this.machine;
-    return !noPower && selfFencing !== "stop-service" &&
+    const { noPower, spec: { emergencyStop: powerAction, groups } } = this.machine;
+    return !noPower && powerAction !== "stop-service" &&
       groups.some(({ name, servers }) => name === this.group && servers.length > 1);
   }
 
@@ -138,10 +138,10 @@ export class DeadMansSwitch {
   }
 
   /** Runs the last resort, which can't be cancelled once it has begun. */
-  #powerOff(offMs: number): void {
+  #powerOff(powerOffMs: number): void {
     const { machine, world } = this;
     const { boots } = machine;
-    machine.after(offMs, () => {
+    machine.after(powerOffMs, () => {
       if (boots !== machine.boots || !machine.powered) return;
       world.note(machine, `The dead man's switch of ${this.group} ends the machine.`);
       machine.crash();

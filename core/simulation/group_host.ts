@@ -42,8 +42,8 @@ const PROCESSES_BY_TRACKING: Readonly<Record<TrackingState, Processes>> = {
 const STOP_TIMEOUT_MS = 1_800_000;
 /** The time until the cgroup freezer confirms a pause, and until the agent notices that a pause has to end. */
 const [FREEZE_MS, NOTICE_MS] = [3, 10];
-/** A stop with `isPunctual` uses at most this share of the timeout of its last attempt. */
-const PUNCTUAL_SHARE = 0.9;
+/** A stop with `fitsLastAttempt` uses at most this share of the timeout of its last attempt. */
+const LAST_ATTEMPT_SHARE = 0.9;
 const UNTRACKED_MESSAGE = "Baton can't see all of its processes";
 
 /** One run of the executor, with its randomly chosen duration and failures. */
@@ -53,14 +53,14 @@ export interface StopJob extends Omit<StopRequest, "resources"> {
   /** The time that its stop commands take together, unless the service is slow. */
   workMs: number;
   /** True if that work fits into the last attempt, however short that is. */
-  isPunctual?: boolean;
+  fitsLastAttempt?: boolean;
   /** Returns the failure of a stop command that ends now. */
   failure?(): Failure | undefined;
   /**
-   * Only set for a dead man's switch, whose run does not hang with the agent. Returns when other servers may start the
-   * group, in true time.
+   * Present if a dead man's switch runs the job, which then does not hang with the agent. `takeoverMs` returns when
+   * other servers may start the group, in true time.
    */
-  othersMs?(): number;
+  bySwitch?: { takeoverMs(): number };
   report?(progress: StopProgress): void;
   done(left: StopFailure[]): void;
 }
@@ -217,7 +217,7 @@ export class GroupHost {
     let isCancelled = false;
     const call = (then: () => void): void => {
       if (isCancelled) return;
-      if (machine.stalled && !job.othersMs) this.world.after(machine.stalledForMs, () => call(then));
+      if (machine.stalled && !job.bySwitch) this.world.after(machine.stalledForMs, () => call(then));
       else then();
     };
     const resources = this.#plan.filter(({ name }) => name === (job.only ?? name))
@@ -307,7 +307,7 @@ export class GroupHost {
     const isTracked = this.#tracking === "seen";
     const slowMs = isService ? this.#requestStop() : 0;
     const returnsEarly = this.machine.conditions.returnsEarly && (programs || !isTracked);
-    const maxMs = job.isPunctual && run.hasKilled ? PUNCTUAL_SHARE * timeoutMs : Infinity;
+    const maxMs = job.fitsLastAttempt && run.hasKilled ? LAST_ATTEMPT_SHARE * timeoutMs : Infinity;
     const workMs = Math.min(run.readyMs - this.machine.uptimeMs, maxMs);
     const waitMs = returnsEarly ? 0 : slowMs;
     return [job.mode === "planned" ? workMs + waitMs : Math.max(workMs, waitMs), () => {
@@ -316,10 +316,13 @@ export class GroupHost {
       // The agent and its switch may both be stopping it.
       const wasUp = this.up.delete(name);
       this.#unableToAct.delete(name);
-      if (!job.othersMs && !this.#areLingeringTracked) this.#lingersUntilMs = -Infinity;
+      if (!job.bySwitch && !this.#areLingeringTracked) this.#lingersUntilMs = -Infinity;
       if (slowMs === 0 || !wasUp || this.#exitsMs !== undefined) return;
       this.#areLingeringTracked = isTracked;
-      this.#lingersUntilMs = Math.min(this.#downMs ?? -Infinity, isTracked ? Infinity : job.othersMs?.() ?? -Infinity);
+      this.#lingersUntilMs = Math.min(
+        this.#downMs ?? -Infinity,
+        isTracked ? Infinity : job.bySwitch?.takeoverMs() ?? -Infinity,
+      );
     }];
   }
 

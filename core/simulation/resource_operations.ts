@@ -111,7 +111,7 @@ export class ResourceOperations {
    * Group -> its switch that waits for the next agent during an agent restart. `canInherit`: no agent has taken the
    * group over yet. The times are on the clock of the machine.
    */
-  readonly #awaitingNextAgent = new Map<string, { spec: unknown; fencedMs: number; canInherit: boolean }>();
+  readonly #awaitingNextAgent = new Map<string, { spec: unknown; fenceDeadlineMs: number; canInherit: boolean }>();
   /** Address -> its preactivation: the route change that runs while the resources ahead of it start. */
   readonly #preactivations = new Map<string, { group: string; isDone: boolean }>();
   /** Group -> when the job of its unfinished start ends, on the clock of the machine. */
@@ -166,7 +166,7 @@ export class ResourceOperations {
     const { engine, clockMs, rate, spec } = this.machine;
     const [untilMs, timing] = [engine!.leaseUntilMs(group), engine!.timing(group)];
     const inMs = Math.max(0, switchWaitsMs(untilMs - clockMs, timing));
-    const waiting = { spec, fencedMs: untilMs + timing.pauseMs + timing.stopMs, canInherit: true };
+    const waiting = { spec, fenceDeadlineMs: untilMs + timing.pauseMs + timing.stopMs, canInherit: true };
     this.#awaitingNextAgent.set(group, waiting);
     this.#earlyReleases.forbidRelease(group);
     this.machine.after(inMs / rate, () => {
@@ -184,7 +184,7 @@ export class ResourceOperations {
     const waiting = this.#awaitingNextAgent.get(group);
     if (!waiting?.canInherit || waiting.spec !== spec || isPrevious) return false;
     waiting.canInherit = false;
-    machine.deliver({ type: "inherited", group, extension: { sinceMs, fencedMs: waiting.fencedMs } });
+    machine.deliver({ type: "inherited", group, extension: { sinceMs, fenceDeadlineMs: waiting.fenceDeadlineMs } });
     const replace = (): void => {
       if (runId !== machine.runId) return;
       if (machine.stalled || machine.hasQueuedEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
@@ -584,7 +584,7 @@ export class ResourceOperations {
     );
     const failure = drawn && this.machine.conditions.sparesResources ? { ...drawn, isSpared: true } as const : drawn;
     const { guard } = this.#hostedGroup(group);
-    if (command.confirmed && guard.state !== "calm") {
+    if (command.confirmed && guard.state !== "normal") {
       guard.disarm();
       this.extendSwitchDeadlines();
     }
@@ -607,7 +607,7 @@ export class ResourceOperations {
     const { host, guard } = this.#hostedGroup(group);
     const timing = machine.engine?.timing(group) ?? guard.timing;
     const share = this.random.between(...machine.conditions.selfFencingShare);
-    if (guard.state === "calm") guard.state = "hurried";
+    if (guard.state === "normal") guard.state = "self-fencing";
     if (machine.conditions.stalls) return void this.#beginCommand(group);
     let isFenced = false;
     let isFailing: boolean | undefined;
@@ -619,7 +619,7 @@ export class ResourceOperations {
       timing,
       // If the switch has already stopped the group, the agent reports that at once.
       workMs: host.isDown ? 0 : share * budgetMs,
-      isPunctual: share <= 1,
+      fitsLastAttempt: share <= 1,
       failure: () =>
         isFenced && (isFailing ??= consumeFailure(this.injectedFailures.cleanup, group))
           ? { code: 5, message: "it is busy" }
@@ -646,7 +646,7 @@ export class ResourceOperations {
     const resumeProcesses = () => {
       const refusal = host.resume();
       if (refusal !== undefined) return fail(refusal);
-      guard.state = "calm";
+      guard.state = "normal";
       guard.toleratesLongerStall = false;
       this.world.invariants.checkResume(this.machine, group);
       this.#earlyReleases.allowRelease(group);

@@ -536,7 +536,7 @@ export class GroupSwitch {
    */
   async #plan(signal: AbortSignal): Promise<SwitchPlan> {
     const { name, resources } = this.group;
-    const { emergencyStop: selfFencing = "shutdown", mark, releases, switches } = this.extras;
+    const { emergencyStop: powerAction = "shutdown", mark, releases, switches } = this.extras;
     const { server } = this.contexts;
     const planned: SwitchResource[] = [];
     const probes: CommandLine[] = [];
@@ -558,7 +558,7 @@ export class GroupSwitch {
     // towards the limit below. Earlier Baton versions started such a group with this timing, so it must still start.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
     const timing = this.#timing;
-    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, selfFencing);
+    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, powerAction);
     const { stopsMs } = selfFencingBudget(wholeMs);
     const stopMs = Math.floor(stopsMs / stop.length);
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {

@@ -256,7 +256,7 @@ export class Groups {
     this.#inheritedSwitches.delete(group);
     const [sinceMs, leftMs] = [this.parts.nowMs(), waiting?.fencedInMs];
     if (!waiting || leftMs === undefined) return false;
-    handle({ type: "inherited", group, extension: { sinceMs, fencedMs: sinceMs + leftMs } });
+    handle({ type: "inherited", group, extension: { sinceMs, fenceDeadlineMs: sinceMs + leftMs } });
     if (this.parts.sweeps(group)) return false;
     const orders = this.orders.get(group)!;
     const reportUnprepared = (failed: Unprepared) =>

@@ -34,7 +34,7 @@ import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import { CLOCK_DRIFT, neededWaitMs } from "../timing.ts";
 import type { Leases } from "../votes/lease.ts";
-import { extendedUntilMs } from "../votes/lease_record.ts";
+import { extendedUntilMs, type LeaseExtension } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { Voter } from "../votes/voter.ts";
 import { isInForce, isRestart, lifetimeMs } from "./pin.ts";
@@ -96,6 +96,7 @@ export class AgentRestarts {
     const { pins, me, others } = this.local;
     const candidates = this.groups.filter((run) => {
       const pin = pins.of(run.name, me);
+      // The counter needs room for the new pin and for its end.
       const canPin = (!isInForce(pin) || isRestart(pin)) && hasNext(pin.number + 2) &&
         !pins.isFreezeRequested(run.name);
       return groups.includes(run.name) && canPin;
@@ -169,8 +170,7 @@ export class AgentRestarts {
       const pin = pins.of(run.name, me);
       const { votes, alone } = this.pinVotes.votesFor(run, pin);
       if (isRestart(pin) && votes.length >= majority && !alone) {
-        const fencedMs = sinceMs + lifetimeMs(pin) * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT);
-        run.lease!.extension = { sinceMs, fencedMs };
+        run.lease!.extension = extensionOf(sinceMs, lifetimeMs(pin));
         const switchMs = Math.round(sinceMs - nowMs + firesAfterMs(lifetimeMs(pin), run.timing));
         this.local.log(
           info({ kind: "restart-keeps", group: run.name, epoch: run.epoch, withinMs: lifetimeMs(pin), switchMs }),
@@ -214,10 +214,14 @@ export class AgentRestarts {
   }
 }
 
+/** Returns the extension that a pin allows. It ends before the pin expires on any clock, whatever the drift. */
+function extensionOf(pinnedMs: number, pinLifetimeMs: number): LeaseExtension {
+  return { sinceMs: pinnedMs, fenceDeadlineMs: pinnedMs + pinLifetimeMs * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT) };
+}
+
 /** Returns how long after a pin's creation the dead man's switch fires. It is used only for the history. */
-function firesAfterMs(pinMs: number, timing: GroupRun["timing"]): number {
-  const extension = { sinceMs: 0, fencedMs: pinMs * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT) };
-  return switchWaitsMs(extendedUntilMs(extension, timing), timing);
+function firesAfterMs(pinLifetimeMs: number, timing: GroupRun["timing"]): number {
+  return switchWaitsMs(extendedUntilMs(extensionOf(0, pinLifetimeMs), timing), timing);
 }
 
 /**
@@ -225,5 +229,7 @@ function firesAfterMs(pinMs: number, timing: GroupRun["timing"]): number {
  * whose timing is not changing.
  */
 function isFullyOnline({ status, leased, raised, spec, lease }: GroupRun): boolean {
-  return status === "online" && leased && raised === spec.resources.length && !lease?.isStale && !lease?.bridge;
+  // A stale lease has yet to change its timing, and a bridge is the interim lease of that change (`retiming.ts`).
+  const isRetiming = lease?.isStale || lease?.bridge;
+  return status === "online" && leased && raised === spec.resources.length && !isRetiming;
 }

@@ -1,7 +1,8 @@
 /**
  * The data type of a *pin*: the record, persisted by every voter, that reserves a group for one server, so that no
  * other server can take it over. Pins keep a frozen group on its server. They also block a group that failed to stop,
- * and bridge a restart of the agent; special values of `boot` mark these uses. `pins.ts` has the rule and its proof.
+ * and keep one running while its agent restarts; special values of `boot` mark these uses. `pins.ts` has the rule
+ * and its proof.
  *
  * @module
  */
@@ -49,7 +50,7 @@ export function isBlock({ boot }: Pin): boolean {
 /** The `boot` of a pin that expires (`agent_restarts.ts`) is this prefix, followed by the lifetime in milliseconds. */
 export const RESTART_BOOT = "restart ";
 
-/** Returns whether the pin bridges a restart of the agent rather than freezing the group. */
+/** Returns whether the pin covers a restart of the agent rather than freezing the group. */
 export function isRestart(pin: Pin): boolean {
   return lifetimeMs(pin) < Infinity;
 }

@@ -20,8 +20,8 @@ import { timesInUse } from "./retiming.ts";
 
 /** Returns whether an engine that runs with `before` can reload `after`. */
 export function isReloadable(before: ClusterSpec, after: ClusterSpec): boolean {
-  const fixedOfCluster = ({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing }: ClusterSpec) =>
-    toJson({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing });
+  const fixedOfCluster = ({ tieBreaker, witness, fence, survivor, emergencyStop }: ClusterSpec) =>
+    toJson({ tieBreaker, witness, fence, survivor, emergencyStop });
   const fixedOfGroup = ({ startup, mirrored, servers }: GroupSpec) => toJson([startup, mirrored && servers]);
   return fixedOfCluster(before) === fixedOfCluster(after) && before.groups.every((group) => {
     const next = after.groups.find(({ name }) => name === group.name);

@@ -161,7 +161,7 @@ export class FinalActions implements GroupHooks {
   }
 
   #superviseLeftovers(run: GroupRun, isSeenRunning: boolean): void {
-    const { nowMs, spec: { emergencyStop: selfFencing } } = this.local;
+    const { nowMs, spec: { emergencyStop: powerAction } } = this.local;
     const isHolder = run.lease !== null;
     // The startup cleanup keeps failing. `last_resort.ts` explains when that takes the machine down.
     if (!(isHolder || isSeenRunning) || nowMs - run.bornMs < run.timing.leaseMs) return;
@@ -170,7 +170,7 @@ export class FinalActions implements GroupHooks {
     if (isConfirmed && nowMs - run.bornMs < maxStopDelayMs(run.timing)) return;
     if (!this.takeoverAssessment.mayRunElsewhere(run) && (isConfirmed || !isHolder)) return;
     // If the action is withheld, the startup cleanup continues, and may yet succeed.
-    if (!this.#isWithheld(this.#rebootIfLastServer(selfFencing))) run.triggerLastResort(this);
+    if (!this.#isWithheld(this.#rebootIfLastServer(powerAction))) run.triggerLastResort(this);
   }
 
   selfFencingAgain(group: string, tries: number): SelfFenceRetry | undefined {

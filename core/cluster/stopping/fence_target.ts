@@ -7,17 +7,19 @@ import type { Why } from "../reasons/why.ts";
 
 /** The state of a server that must be off. */
 export interface FenceTarget {
-  /** When the attempt that is in flight was ordered; null if there is none. */
-  fencedMs: number | null;
+  /** When the attempt that is in flight was ordered; null if there is none, also after a success. At most one is. */
+  attemptOrderedMs: number | null;
+  /** The number of the latest attempt. The result of any other is ignored. */
   request: number;
   /**
    * True if a heartbeat has arrived from the server since the attempt was ordered. That attempt then proves nothing.
    */
   heard: boolean;
-  /** When it was confirmed that the server is off; -Infinity if it is not. */
+  /** When it was confirmed that the server is off; -Infinity if it is not. Any later heartbeat from it voids this. */
   stoppedMs: number;
   /** The fence's message for the latest attempt, or why there was no attempt. */
   said: Why | string;
+  /** The number of attempts in a row that have failed. */
   failures: number;
   /** The earliest time of the next attempt. */
   nextMs: number;
@@ -43,7 +45,7 @@ export function newFencing(): FencingState {
 /** Returns the state of a server before the first attempt. */
 export function newTarget(): FenceTarget {
   return {
-    fencedMs: null,
+    attemptOrderedMs: null,
     request: 0,
     heard: false,
     stoppedMs: -Infinity,

@@ -217,8 +217,8 @@ export class Fencing {
   /** Returns when an attempt is due if nothing happens before. */
   wakeMs(): number {
     let wakeMs = Infinity;
-    for (const { nextMs, fencedMs } of this.state.targets.values()) {
-      if (fencedMs === null && nextMs > this.local.nowMs) wakeMs = Math.min(wakeMs, nextMs);
+    for (const { nextMs, attemptOrderedMs } of this.state.targets.values()) {
+      if (attemptOrderedMs === null && nextMs > this.local.nowMs) wakeMs = Math.min(wakeMs, nextMs);
     }
     return wakeMs;
   }
@@ -226,8 +226,9 @@ export class Fencing {
   /** Handles the result of an attempt. */
   handleResult({ type: _type, server, request, stopped, ...result }: Extract<Event, { type: "fenced" }>): void {
     const target = this.state.targets.get(server);
-    if (!target || target.fencedMs === null || target.request !== request) return;
-    target.fencedMs = null;
+    // Only the attempt that is in flight counts.
+    if (!target || target.attemptOrderedMs === null || target.request !== request) return;
+    target.attemptOrderedMs = null;
     target.said = result.message;
     // The server may have been stopped and started again, so a late answer proves nothing about now.
     if (stopped && target.heard) {
@@ -259,7 +260,7 @@ export class Fencing {
       isNeededElsewhere;
     if (this.local.spec.fence) {
       const target = this.#target(server);
-      target.fencedMs = null;
+      target.attemptOrderedMs = null;
       target.stoppedMs = this.local.nowMs;
       target.said = { kind: "confirmed-by", by };
     } else if (!isNeeded) {
@@ -276,7 +277,7 @@ export class Fencing {
   markTerminated(server: string, instance: string): void {
     if (!this.isConfirmedOff(server)) this.local.log(info({ kind: "terminated", peer: server, instance }));
     const said: Why = { kind: "instance-terminated", instance };
-    Object.assign(this.#target(server), { fencedMs: null, stoppedMs: this.local.nowMs, failures: 0, said });
+    Object.assign(this.#target(server), { attemptOrderedMs: null, stoppedMs: this.local.nowMs, failures: 0, said });
     this.local.urgent = true;
   }
 
@@ -288,7 +289,7 @@ export class Fencing {
   /** Notes that a server is alive, which voids any confirmation that it is off. */
   markAlive(server: string): void {
     const target = this.state.targets.get(server);
-    if (target && target.fencedMs === null) this.state.targets.delete(server);
+    if (target && target.attemptOrderedMs === null) this.state.targets.delete(server);
     else if (target) Object.assign(target, { stoppedMs: -Infinity, heard: true });
   }
 
@@ -359,6 +360,10 @@ export class Fencing {
     return target;
   }
 
+  /**
+   * Orders an attempt if one is due. The first is due after `delayMs`, provided that this is called all that time: a
+   * gap of more than one lease time begins the delay again.
+   */
   #fence(server: string, delayMs: number, why: Why): void {
     const { nowMs, pins } = this.local;
     if (pins.frozenGroupOn(server) !== undefined) return;
@@ -369,9 +374,9 @@ export class Fencing {
     const graceMs = pins.hasFreeze(server) ? BOOT_GRACE_MS : 0;
     if (nowMs - target.wantedMs > leaseMs) target.nextMs = Math.max(target.nextMs, nowMs + Math.max(delayMs, graceMs));
     target.wantedMs = nowMs;
-    if (target.fencedMs !== null || nowMs < target.nextMs) return;
+    if (target.attemptOrderedMs !== null || nowMs < target.nextMs) return;
     if (this.local.noPower) return this.#logWithheld(server, target, why);
-    target.fencedMs = nowMs;
+    target.attemptOrderedMs = nowMs;
     target.heard = false;
     target.request = ++this.state.requests;
     this.local.log(warning({ kind: "fencing", me: this.local.me, peer: server, why }));
@@ -386,6 +391,7 @@ export class Fencing {
     const { me } = this.local;
     this.#recordFailure(target);
     target.said = { kind: "confirm-by-hand", me, server };
+    // Only the 1st, 2nd, 4th, 8th... attempt is logged.
     if (!Number.isInteger(Math.log2(target.failures))) return;
     this.local.log(error({ kind: "fencing-withheld", me, peer: server, why }));
   }
@@ -398,8 +404,8 @@ export class Fencing {
 
   #progress(server: string): FenceWait {
     const target = this.#target(server);
-    if (target.fencedMs !== null) {
-      return { server, kind: "stopping", forMs: Math.floor(this.local.nowMs - target.fencedMs) };
+    if (target.attemptOrderedMs !== null) {
+      return { server, kind: "stopping", forMs: Math.floor(this.local.nowMs - target.attemptOrderedMs) };
     }
     const inMs = Math.max(0, Math.ceil(target.nextMs - this.local.nowMs));
     if (target.failures > 0) return { server, kind: "failed", said: target.said, inMs };

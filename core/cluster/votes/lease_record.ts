@@ -62,17 +62,17 @@ export interface Lease {
 }
 
 /**
- * An extension of a lease, granted at `sinceMs`: the group need not be fenced before `fencedMs`. Both are on this
- * server's clock.
+ * An extension of a lease, granted at `sinceMs`: the group need not be fenced before `fenceDeadlineMs`. Both are on
+ * this server's clock.
  */
 export interface LeaseExtension {
   sinceMs: number;
-  fencedMs: number;
+  fenceDeadlineMs: number;
 }
 
 /** Returns when an extended lease with this timing expires. */
-export function extendedUntilMs({ fencedMs }: LeaseExtension, { pauseMs, stopMs }: GroupTiming): number {
-  return fencedMs - pauseMs - stopMs;
+export function extendedUntilMs({ fenceDeadlineMs }: LeaseExtension, { pauseMs, stopMs }: GroupTiming): number {
+  return fenceDeadlineMs - pauseMs - stopMs;
 }
 
 /** Returns the lease for a new claim, before any vote is requested. */

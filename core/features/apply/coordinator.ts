@@ -177,7 +177,7 @@ export class Coordinator {
     if (mistakes.length > 0) throw new ApplyRefused({ kind: "mistakes", mistakes });
     if (obstacles.length > 0) throw new ApplyRefused({ kind: "obstacles", obstacles });
     if (request.dryRun) return outcome;
-    const watch = pretestSummary.serving.size > 0 && participant.versions.isRunning &&
+    const watch = pretestSummary.serving.size > 0 && participant.versions.runsCommitted &&
       watchOf(host.running(), config, change, pretestSummary.serving);
     const applied: VersionMetadata = {
       ...draft,

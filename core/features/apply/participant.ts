@@ -40,7 +40,6 @@ import { PeerConfigs } from "./peer_configs.ts";
 import { firstLineOf } from "./first_line.ts";
 import { Busy, InDoubt, Outdated, PrepareConflict, PrepareLock } from "./prepare_lock.ts";
 import { LocalFiles } from "./local_files.ts";
-import { Presenter, type PresenterHost } from "./presenter.ts";
 import {
   abortFile,
   commitFile,
@@ -51,11 +50,12 @@ import {
   type PretestResult,
 } from "./rpcs.ts";
 import { Rollout, type RolloutHost } from "./rollout.ts";
+import { StartupEdit, type StartupEditHost } from "./startup_edit.ts";
 import type { RejectedConfig } from "./trial.ts";
 import { ConfigVersions, type VersionsHost } from "./versions.ts";
 
 /** The parts of the agent that the participant uses. */
-export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHost {
+export interface ParticipantHost extends RolloutHost, VersionsHost, StartupEditHost {
   /** Returns the latest configuration revision that the engine knows. */
   revision(): ConfigRevision | undefined;
   /** Returns whether this server has quorum. Cheaper than building a view. */
@@ -97,7 +97,7 @@ export class Participant {
   /** The generation of the running configuration. */
   #runningGeneration: number;
   readonly #files: LocalFiles;
-  readonly #presenter: Presenter;
+  readonly #startupEdit: StartupEdit;
   readonly #lock = new PrepareLock();
   /** The changes that the prepared configuration makes for this server. */
   #change: Change | null = null;
@@ -127,7 +127,7 @@ export class Participant {
   private constructor(readonly host: ParticipantHost, readonly versions: ConfigVersions) {
     this.#mayStoreConfig = host.startup.origin !== "first";
     this.#files = new LocalFiles(host, host.startup);
-    this.#presenter = new Presenter(host, this.peerConfigs, host.startup.presented);
+    this.#startupEdit = new StartupEdit(host, this.peerConfigs, host.startup.presented);
     this.#rollout = new Rollout(host, this.peerConfigs);
     this.#watch = new ChangeWatch(versions.store.stateDir, host.server);
     // If the committed version was rejected, the agent runs the previous one, whose generation is unknown.
@@ -147,13 +147,13 @@ export class Participant {
 
   start(): void {
     this.#notifyEngine();
-    this.#presenter.start();
+    this.#startupEdit.start();
   }
 
   /** Reports the running, committed and prepared configurations to the engine. */
   #notifyEngine(commits = false): void {
-    const { applied: { generation: has, edition: revision }, isRunning, prepared: next } = this.versions;
-    if (isRunning) this.#runningGeneration = has;
+    const { applied: { generation: has, edition: revision }, runsCommitted, prepared: next } = this.versions;
+    if (runsCommitted) this.#runningGeneration = has;
     // While this server is the coordinator, its engine has the proposal instead.
     const isOwn = this.#lock.from === this.host.server;
     const prepared = next?.edition && next.plan && !isOwn &&
@@ -194,8 +194,9 @@ export class Participant {
   }
 
   get #isIdle(): boolean {
-    const { applied: { generation }, isRunning } = this.versions;
-    return isRunning && Math.max(this.peerConfigs.generation, this.host.revision()?.generation ?? 0) <= generation &&
+    const { applied: { generation }, runsCommitted } = this.versions;
+    return runsCommitted &&
+      Math.max(this.peerConfigs.generation, this.host.revision()?.generation ?? 0) <= generation &&
       !this.#watch.of(generation);
   }
 
@@ -210,13 +211,13 @@ export class Participant {
   /** Returns the configuration state that this server sends in its heartbeats. */
   get heartbeatConfig(): HeartbeatConfig {
     const { applied: { generation }, digest, dropInDigests: dropIns } = this.versions;
-    const { file } = this.#presenter;
+    const { presented: edit } = this.#startupEdit;
     const watch = this.#watch.heartbeatField(generation);
     return {
       generation,
       digest,
       running: this.host.running().digest,
-      ...file && { presents: file.shared },
+      ...edit && { presents: edit.shared },
       ...Object.keys(dropIns).length > 0 && { dropIns },
       ...watch && { watch },
     };
@@ -258,14 +259,14 @@ export class Participant {
 
   /** Tests a configuration against what runs here, and changes nothing. */
   async pretest({ text, dropIns = {} }: Omit<FileVersion, "applied">): Promise<PretestResult> {
-    const { committed, store, isRunning } = this.versions;
+    const { committed, store, runsCommitted } = this.versions;
     const { found, serving } = await this.host.pretest({ text, dropIns }, committed.dropIns, this.#closed.signal);
     const setsAside = await store.hasEditBesides(committed.text, text) ? store.setAsidePath : undefined;
-    return { found, serving: isRunning ? serving : [], setsAside };
+    return { found, serving: runsCommitted ? serving : [], setsAside };
   }
 
   /**
-   * Validates and stores a configuration. Throws an error with the reason for a refusal, or {@linkcode Occupied} for a
+   * Validates and stores a configuration. Throws an error with the reason for a refusal, or {@linkcode PrepareConflict} for a
    * conflict with another configuration. `gone`: the servers that are permanently down.
    */
   async prepare(from: string, sent: FileVersion, gone: readonly string[] = []): Promise<PreparedChange> {
@@ -309,9 +310,9 @@ export class Participant {
    * local settings.
    */
   #ownVariant(version: FileVersion): FileVersion {
-    const { file } = this.#presenter;
-    if (file === undefined || file.shared !== version.applied.presented) return version;
-    return { ...version, text: file.text, applied: { ...version.applied, digest: file.config.digest } };
+    const { presented: edit } = this.#startupEdit;
+    if (edit === undefined || edit.shared !== version.applied.presented) return version;
+    return { ...version, text: edit.text, applied: { ...version.applied, digest: edit.config.digest } };
   }
 
   /**
@@ -361,7 +362,7 @@ export class Participant {
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
     // Watch for a failed change only if this server runs the version that a rollback would return to.
-    if (versions.isRunning) this.#watch.begin(own, versions.applied.generation);
+    if (versions.runsCommitted) this.#watch.begin(own, versions.applied.generation);
     try {
       await this.#commitLocally(own, this.#change);
     } finally {
@@ -427,8 +428,8 @@ export class Participant {
     if (isSetAside) this.host.record([warning({ kind: "file-set-aside", path, kept })]);
     [this.#lastFailure, this.#localFileProblem, this.#waitReason, this.#notBeforeMs] = [null, null, null, 0];
     this.#pendingRollback = undefined;
-    if (this.versions.isRunning) this.#startAfterUndo(applied);
-    if (!keepsFile) this.#presenter.committed();
+    if (this.versions.runsCommitted) this.#startAfterUndo(applied);
+    if (!keepsFile) this.#startupEdit.committed();
     this.#files.invalidate();
     this.#rollout.reset();
     this.#notifyEngine();
@@ -474,7 +475,7 @@ export class Participant {
   /** Does the pending work: catches up with the peers, rolls back a failed version, or loads the committed one. */
   async #pollOnce(): Promise<void> {
     const { versions } = this;
-    this.#presenter.releaseIfDue(versions.isRunning);
+    this.#startupEdit.releaseIfDue(versions.runsCommitted);
     if (this.#rollout.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
     try {
       const newer = this.peerConfigs.newerThan(versions.applied.generation);
@@ -483,7 +484,7 @@ export class Participant {
       } else await this.#rollForward();
       await this.#rollBackFailedChange();
       if (versions.rejected) await this.#rollBackRejected(versions.rejected);
-      else if (!versions.isRunning) await this.#advanceRollout();
+      else if (!versions.runsCommitted) await this.#advanceRollout();
       else await this.#watchFiles();
     } catch (thrown) {
       if (this.#closed.signal.aborted) return;
@@ -506,9 +507,11 @@ export class Participant {
     const found = await this.#files.scan(committed);
     if (!isIdle()) return this.#files.invalidate();
     if (found) this.#localFileProblem = found.trouble;
-    if (found && found.digest !== this.#presenter.file?.config.digest) this.#presenter.file = undefined;
+    if (found && found.digest !== this.#startupEdit.presented?.config.digest) this.#startupEdit.presented = undefined;
     if (found?.dropIns && versions.isStored) await versions.saveCommitted(found.dropIns);
-    const presented = this.peerConfigs.generation > versions.applied.generation ? null : await this.#presenter.next();
+    const presented = this.peerConfigs.generation > versions.applied.generation
+      ? null
+      : await this.#startupEdit.applyIfAgreed();
     this.#waitReason = this.#localFileProblem ?? presented;
   }
 
@@ -619,8 +622,8 @@ export class Participant {
         );
       }
       // The other servers may be restarted with this server's edit on top of the fetched version, so the edit is kept.
-      const { file } = this.#presenter;
-      const keepsFile = file !== undefined && file.shared !== await sharedDigest(version.text);
+      const { presented: edit } = this.#startupEdit;
+      const keepsFile = edit !== undefined && edit.shared !== await sharedDigest(version.text);
       await versions.prepare(version, config, keepsFile);
       await this.#commitLocally(version.applied, changeOf(this.host.running(), config), keepsFile);
     } catch (thrown) {

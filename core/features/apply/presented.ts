@@ -1,7 +1,7 @@
 /**
  * An agent that starts with an edited `cluster.yaml` *presents* it: it advertises the digest of the edit's shared
  * (cluster-wide) settings in its heartbeats. These settings take effect only when every server presents the same ones,
- * and then through an ordinary apply (`presenter.ts`). Until then the committed votes and groups remain in force.
+ * and then through an ordinary apply (`startup_edit.ts`). Until then the committed votes and groups remain in force.
  *
  * An edit made while the agent runs is not presented, because an edit that waits for tonight's maintenance must not
  * take effect when a standby happens to reboot.

@@ -14,7 +14,7 @@ import type { TieBreakers } from "../../agent/votes/tie_breakers.ts";
 import type { Monitors } from "../../agent/monitors/monitors.ts";
 
 /** The parts of the agent that {@linkcode reconfigure} uses. */
-export interface ReconfigureParts {
+export interface ReconfigureHost {
   /** Reads a configuration, with plugins that can be called for as long as the agent runs. */
   load(text: string): Promise<ClusterConfig>;
   monitors: Pick<Monitors, "add" | "change" | "remove">;
@@ -30,58 +30,88 @@ export interface ReconfigureParts {
 }
 
 /** Switches to the configuration in `text`. Rejects, without changing anything, if that is not possible now. */
-export async function reconfigure(
-  before: ClusterConfig,
-  text: string,
-  parts: ReconfigureParts,
-): Promise<ClusterConfig> {
-  const next = await parts.load(text);
+export async function reconfigure(before: ClusterConfig, text: string, host: ReconfigureHost): Promise<ClusterConfig> {
+  const { server, groups, monitors } = host;
+  const next = await host.load(text);
   const change = changeOf(before, next);
-  const newTieBreakers = change.tieBreakers ? await parts.tieBreakers.stage(next, parts.signal) : undefined;
-  const down = parts.down();
-  const { server, groups } = parts;
-  const moves = change.movesOn[server]!;
-  const up = moves.find((group) => !down.includes(group));
+  const newTieBreakers = change.tieBreakers ? await host.tieBreakers.stage(next, host.signal) : undefined;
+  const down = host.down();
+  const mustBeDown = change.movesOn[server]!;
+  const up = mustBeDown.find((group) => !down.includes(group));
   if (up !== undefined) {
     await newTieBreakers?.drop();
     throw new Error(`the change requires group ${up} to be stopped on ${server}, but the group has just started there`);
   }
-  // Everything from here on happens in one step, because the checks above must still hold.
+
+  // Nothing is awaited until the engine has the configuration, because the check above must still hold then.
+  const { removed, added, redefined, kept } = sortGroups(before, next, mustBeDown, server);
   const oldMonitors = new Map(before.monitors.map((monitor) => [monitor.name, monitor]));
-  const newMonitors = new Map(next.monitors.map((monitor) => [monitor.name, monitor]));
-  const partsOf = ({ groups }: ClusterConfig, name: string) => {
-    const group = groups.find((one) => one.name === name);
-    return JSON.stringify([group?.servers.includes(server), group?.resources.map(({ name, type }) => [name, type])]);
-  };
-  const isRebuilt = ({ name }: GroupConfig) => partsOf(before, name) !== partsOf(next, name);
-  const [rebuilt, added] = [before.groups.filter(isRebuilt).map(({ name }) => name), next.groups.filter(isRebuilt)];
-  parts.changed(next);
-  for (const name of rebuilt) groups.remove(name);
+
+  // 1. Provide whatever the engine may give orders for, in its first step with the new configuration.
+  host.changed(next);
+  for (const name of removed) groups.remove(name);
   for (const group of added) groups.add(group);
-  for (const group of next.groups) if (moves.includes(group.name) && !isRebuilt(group)) groups.change(group);
-  for (const monitor of next.monitors) if (!oldMonitors.has(monitor.name)) parts.monitors.add(monitor);
-  parts.handle({
+  for (const group of redefined) groups.change(group);
+  for (const monitor of next.monitors) if (!oldMonitors.has(monitor.name)) monitors.add(monitor);
+
+  // 2. Switch the engine.
+  host.handle({
     type: "file",
     spec: toSpec(next),
-    rebuilt,
-    redefined: moves,
+    rebuilt: removed,
+    redefined: mustBeDown,
     ...(newTieBreakers ? { tieBreakers: true } : {}),
   });
+
+  // 3. Begin the work that reports to the engine, or reads the new configuration from it.
   newTieBreakers?.commit();
   for (const { name } of added) groups.startUp(name);
-  const peersOf = ({ servers, groups }: ClusterConfig, group: GroupConfig) =>
-    JSON.stringify([servers, groups.find(({ name }) => name === group.name)?.servers]);
-  for (const group of next.groups) {
-    if (!moves.includes(group.name) && !isRebuilt(group)) {
-      groups.keep(group, peersOf(before, group) !== peersOf(next, group));
-    }
-  }
+  for (const group of kept) groups.keep(group, peersOf(before, group.name) !== peersOf(next, group.name));
+
+  // 4. Remove and replace monitors. This comes last, because it is the only part that has to wait.
   for (const name of change.monitors) {
-    const monitor = newMonitors.get(name);
-    if (monitor === undefined) await parts.monitors.remove(name);
-    else if (hasDifferentCheck(oldMonitors.get(name), monitor, server)) await parts.monitors.change(monitor);
+    const monitor = next.monitors.find((one) => one.name === name);
+    if (monitor === undefined) await monitors.remove(name);
+    else if (hasDifferentCheck(oldMonitors.get(name), monitor, server)) await monitors.change(monitor);
   }
   return next;
+}
+
+/** The groups, by what happens to them on this server. One whose layout changes is both removed and added. */
+interface SortedGroups {
+  removed: string[];
+  added: GroupConfig[];
+  /** The groups that are down here, and whose resources get new options. */
+  redefined: GroupConfig[];
+  /** The groups that may keep running. */
+  kept: GroupConfig[];
+}
+
+function sortGroups(
+  before: ClusterConfig,
+  next: ClusterConfig,
+  mustBeDown: readonly string[],
+  server: string,
+): SortedGroups {
+  const hasNewLayout = ({ name }: GroupConfig) => layoutOf(before, name, server) !== layoutOf(next, name, server);
+  const staying = next.groups.filter((group) => !hasNewLayout(group));
+  return {
+    removed: before.groups.filter(hasNewLayout).map(({ name }) => name),
+    added: next.groups.filter(hasNewLayout),
+    redefined: staying.filter(({ name }) => mustBeDown.includes(name)),
+    kept: staying.filter(({ name }) => !mustBeDown.includes(name)),
+  };
+}
+
+/** Returns, for comparison, whether a group may run on `server`, and the names and types of its resources. */
+function layoutOf({ groups }: ClusterConfig, name: string, server: string): string {
+  const group = groups.find((one) => one.name === name);
+  return JSON.stringify([group?.servers.includes(server), group?.resources.map(({ name, type }) => [name, type])]);
+}
+
+/** Returns, for comparison, the servers that a group's dead man's switch has to know. */
+function peersOf({ servers, groups }: ClusterConfig, name: string): string {
+  return JSON.stringify([servers, groups.find((one) => one.name === name)?.servers]);
 }
 
 /** Returns true if the check of the monitor itself differs, and not only its consequences. */

@@ -13,7 +13,7 @@ import type { FileVersion } from "./rpcs.ts";
 import type { Startup } from "./startup.ts";
 import { type RejectedConfig, Trial } from "./trial.ts";
 
-/** The parts of the agent that {@linkcode Versions} uses. */
+/** The parts of the agent that {@linkcode ConfigVersions} uses. */
 export interface VersionsHost {
   /** Returns the configuration with which the agent runs now. */
   running(): ClusterConfig;
@@ -60,7 +60,7 @@ export class ConfigVersions {
   }
 
   /** True if the agent runs the committed version. */
-  get isRunning(): boolean {
+  get runsCommitted(): boolean {
     return this.digest === this.host.running().digest;
   }
 
@@ -72,7 +72,7 @@ export class ConfigVersions {
 
   /** Returns the committed configuration. */
   async config(): Promise<ClusterConfig> {
-    return this.isRunning ? this.host.running() : await this.host.load({ text: this.committed.text });
+    return this.runsCommitted ? this.host.running() : await this.host.load({ text: this.committed.text });
   }
 
   /** Writes the committed version into the state directory, with later versions of its drop-ins if there are any. */
@@ -121,7 +121,7 @@ export class ConfigVersions {
   /** Records that the running agent has loaded this content. */
   async markLoaded(content: ConfigContent): Promise<void> {
     this.runningContent = content;
-    if (this.isRunning) await Trial.pass(this.store.stateDir);
+    if (this.runsCommitted) await Trial.pass(this.store.stateDir);
   }
 
   /**
@@ -132,7 +132,7 @@ export class ConfigVersions {
     const digests = [await digestOf(committed.text), await dropInDigests(committed.dropIns)] as const;
     [this.digest, this.dropInDigests] = digests;
     this.committed = committed;
-    if (this.isRunning) this.runningContent = committed;
+    if (this.runsCommitted) this.runningContent = committed;
     more();
   }
 }

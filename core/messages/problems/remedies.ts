@@ -1,5 +1,8 @@
 /**
  * The next steps for servers that are offline or can't take over a group, and the texts for maintenance in progress.
+ * The facts of problems are printed as JSON and keep their names, so the functions here rename the obscure ones.
+ *
+ * @module
  */
 import { measured } from "../../base/durations.ts";
 import type { Condition, Why } from "../../cluster/reasons/why.ts";
@@ -11,12 +14,13 @@ import { list, quoted } from "../format.ts";
 import type { ProblemFormatters } from "./problem_text.ts";
 
 /** Returns how to bring back a server that `me` can't reach. */
-export function bringBackStep({ server, left, silentMs, unclear, arriving }: OfflineServer, me: string): string {
-  if (unclear) return `find out why the packets from ${server} can't be read: baton explain ${server}`;
-  if (left) return `start the agent on ${server}, which has left the cluster gracefully`;
-  if (arriving.length > 0) {
+export function bringBackStep(offline: OfflineServer, me: string): string {
+  const { server, silentMs, left: hasLeft, unclear: unreadablePackets, arriving: senderAddresses } = offline;
+  if (unreadablePackets) return `find out why the packets from ${server} can't be read: baton explain ${server}`;
+  if (hasLeft) return `start the agent on ${server}, which has left the cluster gracefully`;
+  if (senderAddresses.length > 0) {
     return `make sure that packets from ${me} reach ${server}: check that ${server} has the address ` +
-      `${list(arriving)}, and that the firewalls allow UDP to it`;
+      `${list(senderAddresses)}, and that the firewalls allow UDP to it`;
   }
   const silenceText = silentMs === null ? "no heartbeat received yet" : `unreachable for ${measured(silentMs)}`;
   return `bring back ${server} (${silenceText}): start its agent, or fix the network between it and ${me}`;
@@ -24,14 +28,15 @@ export function bringBackStep({ server, left, silentMs, unclear, arriving }: Off
 
 /** Returns how to get enough votes, and what to do if that is impossible. */
 export function votesTodo(votes: MissingVotes): string[] {
-  const { me, unheard, away, unconfirmed, without, witness, tieBreaker, fenceable } = votes;
-  if (unheard.length > 0) return firstStartTodo(votes);
+  const { me, witness, tieBreaker, fenceable } = votes;
+  const { unheard: neverContacted, away: offline, unconfirmed: notAcknowledging, without: unableToVote } = votes;
+  if (neverContacted.length > 0) return firstStartTodo(votes);
   const steps = [
-    ...away.map((one) => bringBackStep(one, me)),
-    ...unconfirmed.map((server) =>
+    ...offline.map((one) => bringBackStep(one, me)),
+    ...notAcknowledging.map((server) =>
       `${server} does not acknowledge the heartbeats of ${me}; make sure that packets from ${me} reach ${server}`
     ),
-    ...without.map((server) =>
+    ...unableToVote.map((server) =>
       `${server} is reachable, but can't vote at the moment; to see why, run baton status there`
     ),
     ...(tieBreaker === null ? [] : [`restore access to the tie-breaker: ${tieBreaker}`]),
@@ -42,17 +47,20 @@ export function votesTodo(votes: MissingVotes): string[] {
 }
 
 /** Returns what to do if a server without saved state must contact the others once before it votes. */
-function firstStartTodo({ me, unheard, orOff, away }: MissingVotes): string[] {
+function firstStartTodo(votes: MissingVotes): string[] {
+  const { me, unheard: neverContacted, orOff: mayConfirmOff, away: offline } = votes;
   // Don't suggest confirming a server as off while its packets arrive.
-  const unclear = away.filter((one) => one.unclear && unheard.includes(one.server));
-  const unreachable = unheard.filter((server) => !unclear.some((one) => one.server === server));
+  const unreadable = offline.filter((one) => one.unclear && neverContacted.includes(one.server));
+  const unreachable = neverContacted.filter((server) => !unreadable.some((one) => one.server === server));
   return [
-    ...unclear.map((one) => bringBackStep(one, me)),
+    ...unreadable.map((one) => bringBackStep(one, me)),
     ...unreachable.map((server) =>
       `start the agent on ${server}, or fix the network to it; one successful contact is enough`
     ),
-    ...(orOff ? unreachable.map((server) => `if ${server} can't be started now: ${confirmOffStep(server)}`) : []),
-    ...(orOff || unreachable.length === 0 ? [] : [
+    ...(mayConfirmOff
+      ? unreachable.map((server) => `if ${server} can't be started now: ${confirmOffStep(server)}`)
+      : []),
+    ...(mayConfirmOff || unreachable.length === 0 ? [] : [
       `if ${list(unreachable)} will never join: remove it from cluster.yaml on all servers, and restart their agents`,
     ]),
   ];
@@ -69,30 +77,31 @@ export function undrainStep(server: string): string {
 }
 
 /** Describes the votes that a server can reach, and how many it needs for quorum. */
-export function votesText({ me, visible, total, majority, alone, voteless, away }: MissingVotes): string {
-  const own = voteless === null ? "" : ` ${me} ${conditionText(voteless)}.`;
-  const cut = alone && away.length > 0
+export function votesText(votes: MissingVotes): string {
+  const { me, visible, total, majority, alone: reachesNobody, voteless: whyNoOwnVote, away: offline } = votes;
+  const ownVoteText = whyNoOwnVote === null ? "" : ` ${me} ${conditionText(whyNoOwnVote)}.`;
+  const isolationText = reachesNobody && offline.length > 0
     ? ` Either ${me} is cut off from the others, or ${
-      away.length === 1 ? `${away[0]!.server} is` : "all of them are"
+      offline.length === 1 ? `${offline[0]!.server} is` : "all of them are"
     } down.`
     : "";
   return `${me} has ${visible.length} of the ${majority} votes required for quorum (${total} votes in total).` +
-    `${own}${cut}`;
+    `${ownVoteText}${isolationText}`;
 }
 
 /** Returns why a server could not take over a group: "server2 has been unreachable for 12 s". */
-export function unreadyText({ server, is, found, failure }: UnreadyServer): string {
+export function unreadyText({ server, is: condition, found: finding, failure }: UnreadyServer): string {
   const failed = failure === null ? "" : `, because ${failure.resource} failed ${quoted(failure)}`;
-  return (found ?? `${server} ${is === null ? "is not ready" : conditionText(is)}`) + failed;
+  return (finding ?? `${server} ${condition === null ? "is not ready" : conditionText(condition)}`) + failed;
 }
 
 /** Returns how to make a server ready for `group`. */
 export function makeReadyStep(unready: UnreadyServer, group: string, me: string): string {
-  const { server, away, failed } = unready;
-  if (away !== null) return bringBackStep(away, me);
-  if (unready.is?.kind === "unfit") return obstacleRemedy(unready.is.obstacle, server);
-  if (unready.is?.kind === "drained") return undrainStep(server);
-  const wait = unready.is?.kind === "held-back" ? unready.is.why : undefined;
+  const { server, is: condition, away: offline, failed } = unready;
+  if (offline !== null) return bringBackStep(offline, me);
+  if (condition?.kind === "unfit") return obstacleRemedy(condition.obstacle, server);
+  if (condition?.kind === "drained") return undrainStep(server);
+  const wait = condition?.kind === "held-back" ? condition.why : undefined;
   if (wait?.kind === "too-few-agree") {
     return wait.total > 2 ? "bring back the servers that are offline" : "add a third vote: a witness or another server";
   }
@@ -101,7 +110,7 @@ export function makeReadyStep(unready: UnreadyServer, group: string, me: string)
       ? `bring the group ${wait.group} online`
       : `give ${wait.group} a standby and automatic failover, or run the two groups on different servers`;
   }
-  if (unready.is && isDiskless(unready.is)) {
+  if (condition && isDiskless(condition)) {
     return `check that the disk of ${server} is healthy; if it is, run there: baton mirror recover ${group} --yes`;
   }
   return `${failed ? `fix the failure on ${server}` : `find out what ${server} is waiting for`}: ` +
@@ -109,8 +118,8 @@ export function makeReadyStep(unready: UnreadyServer, group: string, me: string)
 }
 
 /** Returns whether a server has no replica of a mirror disk because its disk has failed. */
-export function isDiskless(is: Condition): boolean {
-  return is.kind === "copy" && is.state === "diskless";
+export function isDiskless(condition: Condition): boolean {
+  return condition.kind === "copy" && condition.state === "diskless";
 }
 
 /** Returns the steps for a server that gets no answer from AWS. */
@@ -135,21 +144,21 @@ export const MAINTENANCE_TEXTS: ProblemFormatters<Kinds> = {
       todo: awsSteps(server),
     };
   },
-  "server-drained": ({ by, reason, known, left }, { name }) => ({
+  "server-drained": ({ by, reason, known: hasArrived, left: remainingGroups }, { name }) => ({
     what: `${by} has drained ${name}${inBrackets(reason)}`,
-    why: `${known ? "" : `The drain request may not have reached ${name} yet. `}${
-      left.length === 0
-        ? known
+    why: `${hasArrived ? "" : `The drain request may not have reached ${name} yet. `}${
+      remainingGroups.length === 0
+        ? hasArrived
           ? `${name} runs no groups, and will not take over any.`
           : `Once the request arrives, ${name} will not take over any group. No group runs there now.`
-        : left.map(({ group, why }) =>
+        : remainingGroups.map(({ group, why }) =>
           why === null
             ? `${group} is moving to another server.`
             : `The group ${group} stays on ${name} for now, because ${clause(why)}.`
         ).join(" ")
     }`,
     todo: [
-      ...left.flatMap(({ group, why }) => resetStep(group, why) ?? []),
+      ...remainingGroups.flatMap(({ group, why }) => resetStep(group, why) ?? []),
       undrainStep(name),
     ],
   }),
@@ -159,14 +168,14 @@ export const MAINTENANCE_TEXTS: ProblemFormatters<Kinds> = {
       "Recovery starts when the time set by the key maintenanceWait expires.",
     todo: [`if the maintenance takes longer: baton suspend ${name} --for 1h`],
   }),
-  "monitor-suspended": ({ by, reason, leftMs, unheard }, { name }) => ({
+  "monitor-suspended": ({ by, reason, leftMs, unheard: notYetInformed }, { name }) => ({
     what: `${by} has suspended the monitor ${name}${inBrackets(reason)}`,
     why: `A suspended monitor detects no failures. ${
       leftMs === null ? "The suspension lasts until you end it." : `The suspension ends in ${measured(leftMs)}.`
     }${
-      unheard.length === 0
+      notYetInformed.length === 0
         ? ""
-        : ` The monitor may still be active on ${list(unheard)}, which the suspension has not reached yet.`
+        : ` The monitor may still be active on ${list(notYetInformed)}, which the suspension has not reached yet.`
     }`,
     todo: [`when the maintenance is done: baton resume ${name}`],
   }),
@@ -177,8 +186,8 @@ export const MAINTENANCE_TEXTS: ProblemFormatters<Kinds> = {
  * for another reason.
  */
 export function resetStep(group: string, why: Why | null): string | undefined {
-  for (const { server, is } of why?.kind === "no-other-able" ? why.before : []) {
-    if (is.kind === "unfit") return obstacleRemedy(is.obstacle, server);
+  for (const { server, is: condition } of why?.kind === "no-other-able" ? why.before : []) {
+    if (condition.kind === "unfit") return obstacleRemedy(condition.obstacle, server);
   }
   if (!findReason(why, "has-errors") && !findReason(why, "cools-down")) return undefined;
   return `fix what prevents ${group} from starting elsewhere, then run: baton reset ${group}`;

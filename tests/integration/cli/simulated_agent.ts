@@ -12,7 +12,7 @@ import { findOutageReport } from "../../../core/features/history/find_outage.ts"
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
 import { buildWhyReport, changesOf } from "../../../core/features/history/outage/report.ts";
 import { FEATURES } from "../../../core/features/registry.ts";
-import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
+import { SimulatedHistory } from "../../../core/features/whatif/simulated_history.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
 import { describeView } from "../../../core/messages/view.ts";

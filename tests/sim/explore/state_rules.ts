@@ -71,7 +71,7 @@ const REASONS: ReadonlySet<string> = new Set(["message", "reason", "said", "wait
 const OVER_AFTER_MS: Readonly<Record<string, number>> = {
   "copies.carriedMs": 0,
   "decisions.chosenMs": intervalMs,
-  "fencing.fencedMs": 0,
+  "fencing.attemptOrderedMs": 0,
   "fencing.nextMs": 0,
   "fencing.stoppedMs": detectionMs,
   "fencing.wantedMs": leaseMs + intervalMs,

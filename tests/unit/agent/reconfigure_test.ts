@@ -1,6 +1,6 @@
 /** Tests how a running agent applies a new configuration without a restart. */
 import assert from "node:assert/strict";
-import { reconfigure, type ReconfigureParts } from "../../../core/features/apply/reconfigure.ts";
+import { reconfigure, type ReconfigureHost } from "../../../core/features/apply/reconfigure.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { read, yaml } from "../config/fakes.ts";
 import { wordingOf } from "../../kit/wording.ts";
@@ -15,12 +15,12 @@ const OLD = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g"
 /** Makes a running agent reload with `next`. Returns its actions in order. */
 async function reload(
   next: ClusterConfig,
-  more: Partial<ReconfigureParts> = {},
+  more: Partial<ReconfigureHost> = {},
   before = OLD,
 ): Promise<{ did: string[]; now?: ClusterConfig }> {
   const did: string[] = [];
   const recordAndReturn = <T>(text: string, value: T): T => (did.push(text), value);
-  const parts: ReconfigureParts = {
+  const parts: ReconfigureHost = {
     load: () => Promise.resolve(next),
     monitors: {
       add: ({ name }) => void did.push(`monitor ${name} added`),
@@ -88,11 +88,11 @@ Deno.test("reload: new tie-breakers count once the engine knows them, and are re
     handle: () => note("handled"),
     changed: () => note("changed"),
     signal: new AbortController().signal,
-  } as unknown as ReconfigureParts;
+  } as unknown as ReconfigureHost;
   await assert.rejects(reconfigure(before, next, parts), /they are not reached/);
   assert.deepEqual(did, []);
   const taken = { ...parts, tieBreakers: { stage: () => Promise.resolve({ commit: () => note("taken") }) } };
-  await reconfigure(before, next, taken as unknown as ReconfigureParts);
+  await reconfigure(before, next, taken as unknown as ReconfigureHost);
   assert.deepEqual(did, ["changed", "handled", "taken"]);
 });
 
@@ -116,7 +116,7 @@ Deno.test("reload: tie-breakers that were tested for a refused configuration are
     down: () => [],
     server: "server1",
     signal: new AbortController().signal,
-  } as unknown as ReconfigureParts;
+  } as unknown as ReconfigureHost;
   await assert.rejects(reconfigure(await file("a", "10.0.0.9"), next, parts), /group g .*stopped on server1/);
   assert.deepEqual(did, ["dropped"]);
 });

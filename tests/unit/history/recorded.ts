@@ -1,7 +1,7 @@
 /**
  * A simulated cluster whose servers write their histories, as agents do. Their wall clocks differ by hours.
  */
-import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
+import { SimulatedHistory } from "../../../core/features/whatif/simulated_history.ts";
 import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../sim/scenarios/scenario_runner.ts";

@@ -24,8 +24,8 @@ const HOLD_AFTER_COMMIT_MS = 15_000;
 /** The first and the maximum retry delay after a refusal. */
 const RETRY_DELAY_MS = { first: 250, longest: 10_000 };
 
-/** The parts of the agent that the presenter uses. */
-export interface PresenterHost {
+/** The parts of the agent that {@linkcode StartupEdit} uses. */
+export interface StartupEditHost {
   server: string;
   running(): ClusterConfig;
   view(): View;
@@ -37,23 +37,25 @@ export interface PresenterHost {
   apply(request: ApplyRequest): Promise<void>;
 }
 
-/** Manages the presented configuration of one agent. */
-export class Presenter {
+/** The edit with which one agent was started, from its start until it is applied or withdrawn. */
+export class StartupEdit {
+  /** Until when groups are held back; undefined if none is. */
   #holdsUntilMs: number | undefined;
+  /** Why the latest attempt to apply the edit failed, and when the next is due. */
   #refusal: { message: string; delayMs: number; untilMs: number } | undefined;
 
   constructor(
-    private readonly host: PresenterHost,
+    private readonly host: StartupEditHost,
     private readonly peerConfigs: PeerConfigs,
-    /** The presented configuration; undefined if there is none, or none any more. */
-    public file: PresentedEdit | undefined,
+    /** The edit that the heartbeats present; undefined if there is none, or none any more. */
+    public presented: PresentedEdit | undefined,
   ) {}
 
-  /** Call it before the engine can claim a group. */
+  /** Holds back the groups that the edit changes. Call it before the engine can claim a group. */
   start(): void {
-    if (this.file === undefined) return;
+    if (this.presented === undefined) return;
     const { server, running, inherits, holdBack } = this.host;
-    const { restarts, movesOn } = changeOf(running(), this.file.config);
+    const { restarts, movesOn } = changeOf(running(), this.presented.config);
     const changing = restarts.includes(server) ? running().groups.map(({ name }) => name) : movesOn[server] ?? [];
     this.#holdsUntilMs = performance.now() + HOLD_AFTER_START_MS;
     holdBack(changing.filter((group) => !inherits(group)));
@@ -61,26 +63,32 @@ export class Presenter {
 
   /** Notes that the presented configuration is committed, or that another one has replaced it. */
   committed(): void {
-    this.file = undefined;
+    this.presented = undefined;
     if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = performance.now() + HOLD_AFTER_COMMIT_MS;
   }
 
-  /** Releases the held groups after the timeout, or when no configuration remains to be loaded. */
-  releaseIfDue(isRunning: boolean): void {
-    if (performance.now() >= (this.#holdsUntilMs ?? Infinity) || (isRunning && !this.file)) this.#release();
+  /** Releases the held groups after the timeout, or when the agent runs the committed version and presents no edit. */
+  releaseIfDue(runsCommitted: boolean): void {
+    if (performance.now() >= (this.#holdsUntilMs ?? Infinity) || (runsCommitted && !this.presented)) this.#release();
   }
 
   /** Applies the presented configuration if all servers agree. Resolves with what it waits for, or null. */
-  async next(): Promise<ReloadWait | null> {
-    const { file, host } = this;
-    if (file === undefined) return null;
-    const { missing, isDeclined, without, leads } = agreementOn(file, host.view(), this.peerConfigs);
+  async applyIfAgreed(): Promise<ReloadWait | null> {
+    const { presented, host } = this;
+    if (presented === undefined) return null;
+    const { missing, isDeclined, without, leads: isCoordinator } = agreementOn(
+      presented,
+      host.view(),
+      this.peerConfigs,
+    );
     if (isDeclined) this.#release();
-    if (missing.length > 0 || !leads) this.#refusal = undefined;
-    else if (performance.now() >= (this.#refusal?.untilMs ?? 0)) await this.#apply(file, without);
+    if (missing.length > 0 || !isCoordinator) this.#refusal = undefined;
+    else if (performance.now() >= (this.#refusal?.untilMs ?? 0)) await this.#apply(presented, without);
     const { message } = this.#refusal ?? {};
-    const path = file.config.path;
-    return this.file ? { kind: "presented", path, servers: missing, ...message !== undefined && { message } } : null;
+    const path = presented.config.path;
+    return this.presented
+      ? { kind: "presented", path, servers: missing, ...message !== undefined && { message } }
+      : null;
   }
 
   async #apply({ text, config, shared }: PresentedEdit, without: readonly string[]): Promise<void> {
