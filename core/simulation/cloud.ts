@@ -9,6 +9,7 @@ import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
 import { ExternalService } from "./network.ts";
 import type { Server, WorldView } from "./world_view.ts";
+import { rejectUnknown, sealedOptions } from "./options.ts";
 
 /** The latency and fault rates of cloud requests. The faults are mutually exclusive, and apply in this order. */
 export interface CloudConditions {
@@ -33,6 +34,10 @@ export const HEALTHY_CLOUD: CloudConditions = {
   lateMs: [0, 0],
   deadlineMs: 1_000,
 };
+
+function checkedConditions(conditions: CloudConditions): CloudConditions {
+  return sealedOptions("the conditions of the cloud", conditions, HEALTHY_CLOUD);
+}
 
 /**
  * The lasting faults of the API.
@@ -79,7 +84,7 @@ const ROUTE_CHANGED = 8;
 
 /** The simulated routes of all addresses. */
 export class Cloud extends ExternalService {
-  conditions: CloudConditions = { ...HEALTHY_CLOUD };
+  #conditions = checkedConditions(HEALTHY_CLOUD);
   /** Address resource -> the server that its route points to. */
   readonly #routes = new Map<string, string>();
   /** The number of route changes that have yet to take effect. */
@@ -98,6 +103,14 @@ export class Cloud extends ExternalService {
     super();
   }
 
+  get conditions(): CloudConditions {
+    return this.#conditions;
+  }
+
+  set conditions(conditions: CloudConditions) {
+    this.#conditions = checkedConditions(conditions);
+  }
+
   /** Returns the server to which the route of an address points; undefined before the first change. */
   route(resource: string): string | undefined {
     return this.#routes.get(resource);
@@ -105,8 +118,9 @@ export class Cloud extends ExternalService {
 
   /** Sets how the API treats a server from now on; undefined: it works. */
   setFault(server: string, fault: ApiFault | undefined): void {
-    if (fault) this.#faults.set(server, fault);
-    else this.#faults.delete(server);
+    if (!fault) return void this.#faults.delete(server);
+    rejectUnknown("the faults of the API", [fault.kind], API_FAULTS);
+    this.#faults.set(server, sealedOptions("a fault of the API", fault, { kind: true, isSilent: true, lateMs: true }));
   }
 
   fault(server: string): ApiFault | undefined {

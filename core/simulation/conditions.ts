@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { sealedOptions } from "./options.ts";
 
 /**
  * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `process_tracking.ts`.
@@ -55,3 +56,19 @@ export const HEALTHY_WORK: WorkConditions = {
   deactivateFails: 0,
   selfFencingShare: [0.05, 0.5],
 };
+
+/** Returns a copy of the conditions that rejects unknown names. */
+export function checkedWork(conditions: WorkConditions): WorkConditions {
+  return sealedOptions("the conditions of a machine", conditions, {
+    ...HEALTHY_WORK,
+    sparesResources: true,
+    stopsMs: true,
+    returnsEarly: true,
+    sight: true,
+    slowGroup: true,
+    stalls: true,
+    exitMs: true,
+    freezeMs: true,
+    startupCleanupMs: true,
+  });
+}

@@ -8,6 +8,7 @@ import type { Command } from "../cluster/events.ts";
 import type { Random } from "./random.ts";
 import { ExternalService } from "./network.ts";
 import type { Server, WorldView } from "./world_view.ts";
+import { sealedOptions } from "./options.ts";
 
 /** The latency and fault rates of fence requests. */
 export interface FenceConditions {
@@ -47,9 +48,13 @@ export const HEALTHY_FENCE: FenceConditions = {
   deadlineMs: 10_000,
 };
 
+function checkedConditions(conditions: FenceConditions): FenceConditions {
+  return sealedOptions("the conditions of the fence", conditions, { ...HEALTHY_FENCE, spares: true });
+}
+
 /** The simulated fence device of all servers. */
 export class Fence extends ExternalService {
-  conditions: FenceConditions = { ...HEALTHY_FENCE };
+  #conditions = checkedConditions(HEALTHY_FENCE);
   /** The number of servers that the fence has really stopped so far. */
   stopped = 0;
   /** The number of requests that have yet to take effect. */
@@ -60,6 +65,14 @@ export class Fence extends ExternalService {
 
   constructor(private readonly world: WorldView) {
     super();
+  }
+
+  get conditions(): FenceConditions {
+    return this.#conditions;
+  }
+
+  set conditions(conditions: FenceConditions) {
+    this.#conditions = checkedConditions(conditions);
   }
 
   /** Executes a fence command of `machine`. */

@@ -21,7 +21,7 @@ import {
   versionOf,
   type Write,
 } from "../cluster/votes/durable.ts";
-import type { WorkConditions } from "./conditions.ts";
+import { checkedWork, type WorkConditions } from "./conditions.ts";
 import { previousEvent, previousHeartbeat, previousSpec } from "./previous_release.ts";
 import type { Random } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
@@ -92,6 +92,7 @@ export class Machine implements Server {
   onStep: ((events: readonly Event[], output: Output) => void) | undefined;
   /** The generation of the configuration that it runs with. */
   #runningGeneration = 0;
+  #conditions: WorkConditions;
   readonly #operations: ResourceOperations;
   readonly #diskRandom: Random;
   readonly #spinCheck = new SpinCheck();
@@ -113,9 +114,10 @@ export class Machine implements Server {
   constructor(
     public name: string,
     private readonly world: MachineWorld,
-    public conditions: WorkConditions,
+    conditions: WorkConditions,
     file = world.spec,
   ) {
+    this.#conditions = checkedWork(conditions);
     this.file = file;
     this.spec = file;
     this.as = name;
@@ -130,6 +132,14 @@ export class Machine implements Server {
    */
   get runId(): number {
     return this.#runId;
+  }
+
+  get conditions(): WorkConditions {
+    return this.#conditions;
+  }
+
+  set conditions(conditions: WorkConditions) {
+    this.#conditions = checkedWork(conditions);
   }
 
   /** Group -> resources that are up. */

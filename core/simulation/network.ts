@@ -6,6 +6,7 @@
  * @module
  */
 import type { Random, Streams } from "./random.ts";
+import { sealedOptions } from "./options.ts";
 
 /** The effects of the network on heartbeats. */
 export interface NetworkConditions {
@@ -21,6 +22,10 @@ const NO_DELAY: readonly [number, number] = [0, 0];
 /** A network without faults. */
 export const HEALTHY_NETWORK: NetworkConditions = { loss: 0, duplicates: 0, delayMs: [0.2, 2] };
 
+function checkedConditions(conditions: NetworkConditions): NetworkConditions {
+  return sealedOptions("the conditions of the network", conditions, HEALTHY_NETWORK);
+}
+
 interface Link {
   cut: boolean;
   /** The delay of this link, in addition to that of the whole network. */
@@ -30,12 +35,20 @@ interface Link {
 
 /** All links. */
 export class Network {
-  conditions: NetworkConditions = { ...HEALTHY_NETWORK, delayMs: [...HEALTHY_NETWORK.delayMs] };
+  #conditions = checkedConditions({ ...HEALTHY_NETWORK, delayMs: [...HEALTHY_NETWORK.delayMs] });
   /** The number of heartbeats sent so far, including lost ones. */
   heartbeats = 0;
   readonly #links = new Map<string, Map<string, Link>>();
 
   constructor(private readonly streams: Streams) {}
+
+  get conditions(): NetworkConditions {
+    return this.#conditions;
+  }
+
+  set conditions(conditions: NetworkConditions) {
+    this.#conditions = checkedConditions(conditions);
+  }
 
   /** Cuts the link from `from` to `to`, in that direction only. */
   cut(from: string, to: string): void {

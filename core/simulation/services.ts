@@ -15,6 +15,7 @@ import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
 import { Violation } from "./trace.ts";
+import { rejectUnknown } from "./options.ts";
 
 /** The time between two checks while a start waits for them, and at other times. */
 const GRACE_CHECK_INTERVAL_MS = 100;
@@ -289,6 +290,7 @@ export function failService(
   machine: Server,
   fault: ServiceFault,
 ): void {
+  rejectUnknown("a fault of a service", Object.keys(fault), ["monitor", "status", "times"]);
   const { monitor, status, times } = fault;
   world.serviceFaults.add(fault);
   const verdictOf = (left: number): EngineVerdict =>

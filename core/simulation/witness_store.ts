@@ -9,6 +9,7 @@ import type { Command, WitnessOutcome, WitnessRecord } from "../cluster/events.t
 import { ExternalService } from "./network.ts";
 import type { Random } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
+import { sealedOptions } from "./options.ts";
 
 /** The latency and fault rates of the store. The faults are mutually exclusive, and apply in this order. */
 export interface WitnessConditions {
@@ -39,6 +40,10 @@ export const HEALTHY_WITNESS: WitnessConditions = {
   stale: 0,
 };
 
+function checkedConditions(conditions: WitnessConditions): WitnessConditions {
+  return sealedOptions("the conditions of the witness", conditions, { ...HEALTHY_WITNESS, limitMs: true });
+}
+
 interface StoredRecord {
   version: string;
   record: WitnessRecord;
@@ -54,7 +59,7 @@ export class WitnessStore extends ExternalService {
   /** The configuration generations whose stamp (the revision stored in a record) was lost with a deleted record. */
   readonly deletedStamps = new Set<number>();
   lostRecords = 0;
-  conditions: WitnessConditions = { ...HEALTHY_WITNESS };
+  #conditions = checkedConditions(HEALTHY_WITNESS);
   /** True if the store answers nobody. */
   outage = false;
   readonly #records = new Map<string, StoredRecord>();
@@ -67,6 +72,14 @@ export class WitnessStore extends ExternalService {
 
   constructor(private readonly world: WorldView) {
     super();
+  }
+
+  get conditions(): WitnessConditions {
+    return this.#conditions;
+  }
+
+  set conditions(conditions: WitnessConditions) {
+    this.#conditions = checkedConditions(conditions);
   }
 
   /** Lets every server reach the store, and ends the outage. */

@@ -27,6 +27,7 @@ import type { ReleaseFaults } from "./early_releases.ts";
 import { TieBreaker, WitnessStore } from "./witness_store.ts";
 import { type Line, Violation } from "./trace.ts";
 import { HeartbeatDelivery } from "./heartbeat_delivery.ts";
+import { sealedOptions } from "./options.ts";
 
 /** The simulated world. */
 export class World implements MachineWorld {
@@ -58,8 +59,6 @@ export class World implements MachineWorld {
   unfinishedStarts = 0;
   /** The range of the time for which the job of an unfinished start goes on. */
   startJobMs: readonly [number, number] = [1, 4_000];
-  /** The faults of the messages with which a dead man's switch releases its group early. Null: it sends none. */
-  releases: ReleaseFaults | null = null;
   /** The time for which a machine that went down stays down. Null: until somebody starts it. */
   downMs: [number, number] | null = null;
   /** The time from a reboot until the agent runs again. Null: `downMs` applies. */
@@ -69,6 +68,7 @@ export class World implements MachineWorld {
   /** The trace so far. It is only recorded if `keepTrace` is set. */
   readonly trace: Line[] = [];
   keepTrace = false;
+  #releases: ReleaseFaults | null = null;
   readonly #schedule = new Schedule();
   readonly #relaxationInvariant: RelaxationInvariant = new RelaxationInvariant(this);
   readonly #downtimeRandom: Random;
@@ -104,7 +104,7 @@ export class World implements MachineWorld {
 
   /** Adds a server, which is off until it is started. */
   addMachine(name: string, config: ClusterSpec = this.spec): Machine {
-    const machine = new Machine(name, this, { ...this.conditions }, config);
+    const machine = new Machine(name, this, this.conditions, config);
     this.machines = [...this.machines, machine];
     if (config.tieBreaker) this.tieBreaker.startProbing(machine);
     return machine;
@@ -183,6 +183,16 @@ export class World implements MachineWorld {
 
   set networkConditions(networkConditions: NetworkConditions) {
     this.network.conditions = networkConditions;
+  }
+
+  /** The faults of the messages with which a dead man's switch releases its group early. Null: it sends none. */
+  get releases(): ReleaseFaults | null {
+    return this.#releases;
+  }
+
+  set releases(faults: ReleaseFaults | null) {
+    const known = { lossRate: true, delayRate: true, replayRate: true, spuriousFiringRate: true };
+    this.#releases = faults && sealedOptions("the faults of early releases", faults, known);
   }
 
   /** The number of heartbeats sent so far. */

@@ -31,6 +31,7 @@ import { drawSlowStops } from "./slow_stops.ts";
 import { ServiceFaults } from "./service_faults.ts";
 import { SlowFaults } from "./slow_faults.ts";
 import { drawSlowServices } from "./slow_services.ts";
+import { rejectUnknown } from "../../core/simulation/options.ts";
 
 /** Share of the histories that consist of targeted fault sequences (`campaigns.ts`). */
 const CAMPAIGNS: Readonly<Partial<Record<Kind, number>>> = { three: 0.5, five: 0.2 };
@@ -82,8 +83,23 @@ export interface HistoryFilter {
   aws?: boolean | undefined;
 }
 
+const FILTERS: readonly (keyof HistoryFilter)[] = [
+  "kind",
+  "mirrored",
+  "services",
+  "changes",
+  "combined",
+  "pauses",
+  "recovery",
+  "overlap",
+  "admin",
+  "stops",
+  "aws",
+];
+
 /** Generates the plan of a seed. */
 export function planOf(seed: number, filter: HistoryFilter = {}): Plan {
+  rejectUnknown("the filter of histories", Object.keys(filter), FILTERS);
   if (filter.aws) return awsPlanOf(seed, filter.kind);
   if (filter.stops) return failedStopPlanOf(seed, filter.kind);
   if (filter.admin) return administrationPlanOf(seed, filter.kind);

@@ -5,7 +5,7 @@
 import type { Engine } from "../../core/cluster/engine.ts";
 import { Runner } from "./runner.ts";
 import type { Action, Plan } from "./plan.ts";
-import { World } from "../../core/simulation/world.ts";
+import type { World } from "../../core/simulation/world.ts";
 import { Applies } from "./applies.ts";
 import { AWS_ACTS, prepareAws, withCloudAddresses } from "./aws_outages.ts";
 import { AwsRules } from "./aws_rules.ts";
@@ -23,6 +23,9 @@ import { playFailedStop, withFailedStop } from "./failed_stops.ts";
 import { RecoveryStories, withRecovery } from "./recovery.ts";
 import { withSlowServices } from "./slow_services.ts";
 import { runTrial } from "./trials.ts";
+import { CheckedWorld } from "./checked_world.ts";
+import { checkNames } from "./plan_names.ts";
+import { rejectUnknown } from "../../core/simulation/options.ts";
 
 /** The result of a history. */
 export interface HistoryResult {
@@ -44,25 +47,31 @@ export interface HistoryResult {
 
 /** How a history is run. */
 export interface PlayOptions {
-  keepTrace?: boolean;
+  keepTrace?: boolean | undefined;
   /** True to record a split brain in the world instead of ending the history. */
-  tolerant?: boolean;
+  tolerant?: boolean | undefined;
   /** Called after every event. */
-  observer?: (world: World) => void;
+  observer?: ((world: World) => void) | undefined;
   /** The real engine of 0.2.0. Default: its servers run the current engine, without the newer features. */
   previousEngine?: typeof Engine | undefined;
 }
 
 /** Runs the history of `seed`. */
 export function history(seed: number, options: PlayOptions & HistoryFilter = {}): HistoryResult {
-  return play(planOf(seed, options), options);
+  const { keepTrace, tolerant, observer, previousEngine, ...filter } = options;
+  return play(planOf(seed, filter), { keepTrace, tolerant, observer, previousEngine });
 }
 
-/** Runs a plan. */
-export function play(
-  plan: Plan,
-  { keepTrace = false, tolerant = false, observer, previousEngine }: PlayOptions = {},
-): HistoryResult {
+/** Runs a plan. An unknown name is thrown, because as a violation it would count as the detection of a mutant. */
+export function play(plan: Plan, options: PlayOptions = {}): HistoryResult {
+  rejectUnknown("the options of a history", Object.keys(options), [
+    "keepTrace",
+    "tolerant",
+    "observer",
+    "previousEngine",
+  ]);
+  checkNames(plan);
+  const { keepTrace = false, tolerant = false, observer, previousEngine } = options;
   const { kind, groups, cloud, mirrored = false, timed = false } = plan;
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
   const cluster = clusterOf(kind, groups, { cloud, mirrored, timed });
@@ -78,7 +87,7 @@ export function play(
     : plan.aws
     ? withCloudAddresses(spec, plan.seed)
     : spec;
-  const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
+  const world = new CheckedWorld(plan.changes ? withDatabases(file) : file, plan.seed);
   const isSteady = plan.actions.some(({ params }) => "or-all-if-acquainted" in params);
   const applies = plan.changes ? new Applies(world, isSteady) : undefined;
   if (plan.services) world.enableServices();

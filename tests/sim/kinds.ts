@@ -1,6 +1,7 @@
 /** The kinds of clusters that histories are generated for. */
 import type { ClusterSpec, GroupSpec, MonitorSpec } from "../../core/cluster/spec.ts";
 import { type Timing, TIMING_PRESETS } from "../../core/cluster/timing.ts";
+import { rejectUnknown } from "../../core/simulation/options.ts";
 
 /** A kind of cluster: how many servers, and what they have besides their own votes. */
 export type Kind =
@@ -49,13 +50,15 @@ export function serversOf(kind: Kind): string[] {
 export function clusterOf(
   kind: Kind,
   groups: number,
-  { timing = TIMING_PRESETS.fast, cloud = false, mirrored = false, timed = false }: {
+  { timing = TIMING_PRESETS.fast, cloud = false, mirrored = false, timed = false, ...unknown }: {
     timing?: Timing;
     cloud?: boolean;
     mirrored?: boolean;
     timed?: boolean;
   } = {},
 ): ClusterSpec {
+  rejectUnknown("the options of a cluster", Object.keys(unknown), ["timing", "cloud", "mirrored", "timed"]);
+  rejectUnknown("the kinds of clusters", [kind], KINDS);
   const servers = serversOf(kind);
   const specs = Array.from({ length: groups }, (_, i): GroupSpec => ({
     ...groupOf(i, servers, mirrored),

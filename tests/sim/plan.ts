@@ -76,7 +76,7 @@ export interface Plan {
 }
 
 /** The flags of a plan, each written on a line of its own if it is set. */
-const FLAGS = [
+export const FLAGS = [
   "cloud",
   "grey",
   "maintained",

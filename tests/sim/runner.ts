@@ -16,7 +16,9 @@ import { HEALTHY_WORK, TRACKING_STATES } from "../../core/simulation/conditions.
 import { HEALTHY_FENCE } from "../../core/simulation/fence.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { HEALTHY_NETWORK } from "../../core/simulation/network.ts";
-import { type Action, formatAction } from "./plan.ts";
+import { type Action, formatAction, type Value } from "./plan.ts";
+import { PARAMETERS, type ROLES } from "./plan_names.ts";
+import { rejectUnknown } from "../../core/simulation/options.ts";
 import { addGroup, applyLatestConfig, grow, shrink } from "./rolling.ts";
 import { failService } from "../../core/simulation/services.ts";
 import { HEALTHY_WITNESS } from "../../core/simulation/witness_store.ts";
@@ -283,7 +285,9 @@ const ACTS: Readonly<Record<string, Act>> = {
   heal: ({ world }) => world.heal(),
   /** Sets which servers reach the witness, the fence or the cloud. */
   reach: ({ world, params }) => {
-    const target = { witness: world.witness, fence: world.fence, cloud: world.cloud }[params.text("what")];
+    const targets = { witness: world.witness, fence: world.fence, cloud: world.cloud };
+    rejectUnknown("reach", [params.text("what")], Object.keys(targets));
+    const target = targets[params.text("what") as keyof typeof targets];
     const reach = params.list("servers");
     for (const { name } of world.machines) target?.setReachable(name, reach.includes(name));
   },
@@ -438,19 +442,12 @@ const ACTS: Readonly<Record<string, Act>> = {
 
 // The roles in a history. They are assigned to servers during the run.
 
-/** An active server, two other servers, and a group that the active server runs. */
-interface Roles {
-  /** The active server. Plans name the roles by these keys, as in `@carrier`. */
-  carrier: string;
-  /** The server that stays in contact with the active server the longest. */
-  friend: string;
-  /** The server that wants the group. */
-  challenger: string;
-  group: string;
-  /** Two more servers, if there are five. */
-  fourth?: string;
-  fifth?: string;
-}
+/**
+ * Role -> the name of the server or group that has it. `carrier` is an active server and `group` one of its groups.
+ * `friend` stays in contact with it the longest, and `challenger` wants the group. Only five servers have a `fourth`
+ * and a `fifth`.
+ */
+type Roles = Partial<Record<typeof ROLES[number], string>>;
 
 /**
  * Assigns the roles; `pick` in [0, 1) chooses. Returns undefined while no group runs, or with fewer than three servers.
@@ -487,23 +484,23 @@ export class Params {
   constructor(private readonly action: Action) {}
 
   has(key: string): boolean {
-    return this.action.params[key] !== undefined;
+    return this.#value(key) !== undefined;
   }
 
   text(key: string): string {
-    const value = this.action.params[key];
+    const value = this.#value(key);
     if (typeof value !== "string") throw this.#wrong(key, "a word");
     return value;
   }
 
   number(key: string, fallback?: number): number {
-    const value = this.action.params[key] ?? fallback;
+    const value = this.#value(key) ?? fallback;
     if (typeof value !== "number") throw this.#wrong(key, "a number");
     return value;
   }
 
   range(key: string, fallback?: readonly [number, number]): [number, number] {
-    const value = this.action.params[key] ?? fallback;
+    const value = this.#value(key) ?? fallback;
     if (typeof value !== "object") throw this.#wrong(key, "a range from..to");
     return [value[0], value[1]];
   }
@@ -512,6 +509,12 @@ export class Params {
   list(key: string): string[] {
     const text = this.text(key);
     return text === "none" ? [] : text.split(",");
+  }
+
+  #value(key: string): Value | undefined {
+    const { what, params } = this.action;
+    rejectUnknown(`the parameters that ${what} may read`, [key], PARAMETERS[what] ?? []);
+    return params[key];
   }
 
   #wrong(key: string, wanted: string): Error {

@@ -4,8 +4,8 @@
  * reported to the engine.
  *
  * The work itself is in `resource_starts.ts`, `graceful_stops.ts`, `group_self_fencing.ts`, `group_cleanup.ts` and
- * `group_guard.ts`. "The switch" is the group's dead man's switch (`dead_mans_switch.ts`). It may *release* the group to
- * the other servers only while the group is *quiet*: up, and without an order or a cloud change in flight.
+ * `group_guard.ts`. "The switch" is the group's dead man's switch (`dead_mans_switch.ts`). It may *release* the group
+ * to the other servers only while the group is *quiet*: up, and without an order or a cloud change in flight.
  *
  * @module
  */
@@ -181,14 +181,8 @@ export class GroupOrders {
     const newlyUnpausable = this.#group.fences.takeNewlyUnpausable();
     // Deferred, because the engine may be in the middle of a step.
     if (newlyUnpausable) {
-      soon(
-        "a shorter lease",
-        () =>
-          this.#tracking.shortenLeaseIfNeeded(newlyUnpausable.resource, {
-            kind: "unpausable",
-            why: newlyUnpausable.why,
-          }),
-      );
+      const { resource, why } = newlyUnpausable;
+      soon("a shorter lease", () => this.#tracking.shortenLeaseIfNeeded(resource, { kind: "unpausable", why }));
     }
   }
 

@@ -9,7 +9,11 @@
 
 /** The pin of a group to one server. */
 export interface Pin {
-  /** A counter. Odd: the group is pinned to the server. Even: the previous pin has ended. */
+  /**
+   * A counter. Odd: the group is pinned to the server. Even: the previous pin has ended.
+   *
+   * Invariant: it only grows, and a server sends no value before it has persisted it.
+   */
   number: number;
   /**
    * The boot ID of the server's machine at the time when the pin was confirmed, or one of the special values below.

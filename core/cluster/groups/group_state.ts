@@ -88,7 +88,13 @@ export interface GroupState {
   coolUntilMs: number;
   /** True if self-fencing has failed too, and its final action was triggered. */
   lost: boolean;
-  /** True if the group runs here without a lease, because the voters have confirmed its freeze (`freeze/pins.ts`). */
+  /**
+   * True if the group runs here without a lease, because the voters have confirmed its freeze (`freeze/pins.ts`).
+   *
+   * Invariant: while it is true, this server's pin is in force, and its confirmation is on disk. With several servers,
+   * it becomes true only after the pin has reached another disk or the witness. A group that stays online when it
+   * becomes false has its lease and its dead man's switch.
+   */
   frozen: boolean;
   /** Present if the group is frozen and offline here, and an operator may run it by hand (`freeze/unmanaged.ts`). */
   isUnmanaged?: true;

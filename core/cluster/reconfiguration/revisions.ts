@@ -89,8 +89,13 @@ import {
 
 /** The state that is lost when the agent restarts. The revision itself is in the durable state. */
 export interface ConfigRevisionsState {
-  /** The generation of the configuration on the disk (`has`), and of the running one (`runs`). */
+  /**
+   * The generation of the configuration on the disk.
+   *
+   * Invariant: this server claims no group that, by the revision, has changed in a later generation.
+   */
   has: number;
+  /** The generation of the running configuration. */
   runs: number;
   /** The digest of the running configuration, as it appears in heartbeats; null until the agent reports it. */
   digest: string | null;

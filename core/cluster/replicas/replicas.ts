@@ -70,7 +70,11 @@ interface Discard extends RecordPosition {
 export interface ReplicasState {
   /** Group -> the mirror's latest report on the local replica. */
   seen: Map<string, Replica>;
-  /** Group -> the number of the latest replica loss (`held`) after which the mirror was ordered to resume writes. */
+  /**
+   * Group -> the number of the latest replica loss (`held`) after which the mirror was ordered to resume writes.
+   *
+   * Invariant: at that order, the data record is of the group's epoch or later, and lists no replica that is lost.
+   */
   resumed: Map<string, number>;
   discards: Map<string, Discard>;
   /** Groups for which the command `outdate` was issued since the mirror's latest report. */

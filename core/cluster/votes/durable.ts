@@ -33,9 +33,19 @@ export interface DurableState {
   /** The cluster version in use. Default: the first. */
   version?: number;
   voteRecords: Record<string, VoteRecord>;
-  /** Group -> its pins, which reserve it for a server (`freeze/pins.ts`). */
+  /**
+   * Group -> its pins, which reserve it for a server (`freeze/pins.ts`).
+   *
+   * Invariant: while a pin is in force here, this server grants the group to no other server.
+   */
   pins: Record<string, GroupPins>;
-  /** Group -> its latest data record, which lists the current replicas (`replicas/replicas.ts`). It may have none. */
+  /**
+   * Group -> its latest data record, which lists the current replicas (`replicas/replicas.ts`). It may have none.
+   *
+   * Invariant: a record is replaced only by a later one, or loses replicas at the same position. It is sent only once
+   * it is persisted. If it lists any replica, this server grants the group to no server that it does not list, unless
+   * an operator has discarded it.
+   */
   data: Record<string, DataRecord>;
   /**
    * Group -> the volumes of the replicas that were connected when the group's local replica failed. The local replica
@@ -68,7 +78,12 @@ export interface DurableState {
    * heartbeats before it votes (`lost_state.ts`). Absent if there are none.
    */
   vouched?: string[];
-  /** The configuration revision (`reconfiguration/revisions.ts`). Absent if there has been none. */
+  /**
+   * The configuration revision (`reconfiguration/revisions.ts`). Absent if there has been none.
+   *
+   * Invariant: its generation only grows, and is reported only once it is persisted. This server grants a group only to
+   * a server whose revision includes the group's latest change.
+   */
   editions?: ConfigRevisionRecord;
   /** Server -> its machine. Absent if none is known. */
   machines?: Record<string, KnownMachine>;

@@ -28,7 +28,11 @@ export interface Lease {
   retimings?: number;
   /** The time that a majority had confirmed when the voter set changed. */
   heldMs?: number;
-  /** The extra time for a restart of the agent (`freeze/agent_restarts.ts`). */
+  /**
+   * The extra time for a restart of the agent (`freeze/agent_restarts.ts`).
+   *
+   * Invariant: an online group has it only while this server's restart pin is in force.
+   */
   extension?: LeaseExtension;
   /**
    * Grows if the holder continues under a later epoch. Earlier confirmations stay valid, because it is the same lease.

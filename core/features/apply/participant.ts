@@ -266,8 +266,9 @@ export class Participant {
   }
 
   /**
-   * Validates and stores a configuration. Throws an error with the reason for a refusal, or {@linkcode PrepareConflict} for a
-   * conflict with another configuration. `gone`: the servers that are permanently down.
+   * Validates and stores a configuration. Throws an error with the reason for a refusal, or
+   * {@linkcode PrepareConflict} for a conflict with another configuration. `gone`: the servers that are permanently
+   * down.
    */
   async prepare(from: string, sent: FileVersion, gone: readonly string[] = []): Promise<PreparedChange> {
     const { applied } = sent;

@@ -34,6 +34,11 @@ export const THEMES = [
  */
 export type Theme = typeof THEMES[number] | "both-sides";
 
+/** Returns whether a word is the theme of moves in some cluster. */
+export function isTheme(word: string): boolean {
+  return [...THEMES, "both-sides", "repair"].includes(word);
+}
+
 /** True if one of `words` matches the move: its theme, or a prefix of its text. */
 export function isAmong(words: readonly string[], { theme, text }: Move): boolean {
   return words.some((word) => word === theme || `${text} `.startsWith(`${word} `));

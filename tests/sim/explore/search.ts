@@ -9,11 +9,12 @@
  * States that differ only in the names of the servers are not merged: if two could start a group, the first one does.
  */
 import { Violation } from "../../../core/simulation/trace.ts";
-import { type ClusterName, smallCluster } from "./clusters.ts";
+import { CLUSTER_NAMES, type ClusterName, smallCluster } from "./clusters.ts";
 import { Fingerprints } from "./fingerprint.ts";
-import { isAmong, type Move, movesOf, type Theme } from "./moves.ts";
+import { isAmong, isTheme, type Move, movesOf, type Theme } from "./moves.ts";
 import type { VisitedStates } from "./seen.ts";
 import { SmallWorld } from "./small_world.ts";
+import { rejectUnknown } from "../../../core/simulation/options.ts";
 
 /** The path to a state: the index of each move, and {@linkcode PASS} for an interval that passes. */
 export type Path = readonly number[];
@@ -100,10 +101,24 @@ export class Search {
   readonly #stack: Pending[] = [];
 
   constructor(private readonly bounds: Bounds, private readonly seen: VisitedStates) {
+    rejectUnknown("the bounds of a search", Object.keys(bounds), [
+      "small",
+      "only",
+      "repairs",
+      "budget",
+      "haste",
+      "inTurn",
+    ]);
+    rejectUnknown("the clusters", [bounds.small], CLUSTER_NAMES);
     this.#moves = movesOf(bounds.small);
     const { only, repairs = ["repair"], inTurn, haste, budget } = bounds;
     if (inTurn && (budget !== only.length || (haste > 0 && haste <= budget))) {
       throw new Error("faults in turn cost one each, and nothing else may cost anything");
+    }
+    for (const word of [...only, ...repairs]) {
+      // A cluster need not have moves of every theme.
+      if (isTheme(word) || this.#moves.some((move) => isAmong([word], move))) continue;
+      throw new Error(`"${word}" is no theme, and begins no move of the cluster ${bounds.small}`);
     }
     const turns = inTurn ? [...only.map((one) => [one, ...repairs]), repairs] : [[...only, ...repairs]];
     this.#allowed = turns.map((words) => this.#moves.map((move) => isAmong(words, move)));

@@ -6,7 +6,7 @@
  */
 import { formatPlan, parsePlan } from "../plan.ts";
 import { history, type HistoryResult, play } from "../history.ts";
-import { isKind } from "../kinds.ts";
+import type { Kind } from "../kinds.ts";
 import { shrink } from "../shrink.ts";
 
 const [what = "", ...more] = Deno.args;
@@ -16,7 +16,7 @@ const shrinking = more.at(-1) === "shrink";
 function* histories(): Generator<HistoryResult> {
   const [first = "", kind = "", likely = ""] = more;
   if (what === "plan") return yield play(parsePlan(first));
-  const filter = { kind: isKind(kind) ? kind : undefined, [what]: true };
+  const filter = { kind: kind === "any" ? undefined : kind as Kind, ...what !== "drawn" && { [what]: true } };
   const seeds = Array.from({ length: Number(first) }, (_, index) => (Number(likely) - 1 + index) % Number(first) + 1);
   for (const seed of seeds) yield history(seed, filter);
 }

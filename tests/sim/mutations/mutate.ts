@@ -3,10 +3,26 @@ import type { Fault, Mutant } from "./mutant.ts";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseSavedHistory } from "../scenarios/histories/corpus.ts";
+import { rejectUnknown } from "../../../core/simulation/options.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 /** The longest took 40 s on one core. */
 const DEADLINE_MS = 600_000;
+
+/** The fields of a mutant that select its histories, and its other fields. */
+const FILTERS = [
+  "mirrored",
+  "services",
+  "changes",
+  "combined",
+  "pauses",
+  "recovery",
+  "overlap",
+  "admin",
+  "stops",
+  "aws",
+] as const;
+const FIELDS = ["name", "file", "from", "to", "within", "kind", "history"];
 
 /** The seed that detected a mutant, the violation, and on request the shortest plan that shows it. */
 export interface Caught {
@@ -24,29 +40,10 @@ export async function hunt(
   seeds: number,
   { shrink = false, likely = 1 } = {},
 ): Promise<Caught | null> {
+  rejectUnknown(`the mutant "${mutant?.name}"`, Object.keys(mutant ?? {}), [...FIELDS, ...FILTERS]);
   const { history, kind = "any" } = mutant ?? {};
   const what = history === undefined
-    ? [
-      ([
-        "mirrored",
-        "services",
-        "changes",
-        "combined",
-        "pauses",
-        "recovery",
-        "overlap",
-        "admin",
-        "stops",
-        "aws",
-      ] as const)
-        .find((
-          filter,
-        ) => mutant?.[filter]) ??
-        "drawn",
-      String(seeds),
-      kind,
-      String(likely),
-    ]
+    ? [FILTERS.find((filter) => mutant?.[filter]) ?? "drawn", String(seeds), kind, String(likely)]
     : ["plan", await planOf(history)];
   const run = ["tests/sim/mutations/mutant_run.ts", ...what, ...(shrink ? ["shrink"] : [])];
   return JSON.parse(await runMutated(mutant, run));

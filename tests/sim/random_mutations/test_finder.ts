@@ -1,7 +1,7 @@
 /**
- * Finds the tests that can detect a mutant of a file: those in `tests/unit`, `tests/integration` and
- * `tests/integration/environment` that import it, directly or indirectly. The most likely to detect it come first: those with a
- * similar path, and among them the nearest in the import graph.
+ * Finds the tests that can detect a mutant of a file: those in `tests/unit` and `tests/integration` that import it,
+ * directly or indirectly. The most likely to detect it come first: those with a similar path, and among them the
+ * nearest in the import graph.
  *
  * @module
  */

@@ -14,7 +14,8 @@ import type {
   StopAfter,
 } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { durationOf, namesOf, numberOf, oneOf, onlyOptions, type ParsedCommand } from "./words.ts";
+import { durationOf, namesOf, numberOf, oneOf, onlyFlags, onlyOptions, type ParsedCommand, someOf } from "./words.ts";
+import { rejectUnknown } from "../../../core/simulation/options.ts";
 
 const POWER_ACTIONS: readonly PowerAction[] = ["stop-service", "shutdown", "reboot"];
 const GROUP_ACTIONS: readonly GroupFinalAction[] = ["none", "stop-group", ...POWER_ACTIONS];
@@ -30,7 +31,8 @@ const BY_WHOM = ["auto", "manual"] as const;
  */
 export function clusterOf(words: ParsedCommand): ClusterSpec {
   onlyOptions(words, ["servers", "timing", "emergency-stop", "fence", "survivor", "keep", "power-actions"]);
-  const keep = namesOf(words.options, "keep", []);
+  onlyFlags(words, 0, ["tie-breaker", "witness", "long-leases"]);
+  const keep = someOf(words.options, "keep", ["monitor", "activation", "deactivation"], []);
   const kept = (cause: string) => keep.includes(cause) ? "keep" : "act";
   const { options, plain } = words;
   return {
@@ -77,6 +79,7 @@ export function groupOf(words: ParsedCommand, cluster: ClusterSpec): GroupSpec {
     "stop-time",
     "max-pause",
   ]);
+  onlyFlags(words, 1, ["ends-at-once", "cannot-pause", "in-aws"]);
   const { options, plain } = words;
   return {
     name: needed(plain[0], "group NAME"),
@@ -125,6 +128,7 @@ export function groupOf(words: ParsedCommand, cluster: ClusterSpec): GroupSpec {
 function startAfterOf({ options }: ParsedCommand): { startAfter?: StartAfter[] } {
   const names = namesOf(options, "start-after", []);
   if (names.length === 0) return {};
+  rejectUnknown("start-after", names.flatMap((name) => name.split(":").slice(1)), ["same"]);
   return {
     startAfter: names.map((name) => ({
       group: name.split(":")[0] ?? "",
@@ -139,7 +143,7 @@ function startAfterOf({ options }: ParsedCommand): { startAfter?: StartAfter[] }
 function stopAfterOf({ options }: ParsedCommand): { stopAfter?: StopAfter } {
   const groups = namesOf(options, "stop-after", []);
   if (groups.length === 0) return {};
-  const at = namesOf(options, "stop-at", ["cluster"]);
+  const at = someOf(options, "stop-at", ["group", "server", "cluster"], ["cluster"]);
   return {
     stopAfter: {
       groups,
@@ -152,6 +156,7 @@ function stopAfterOf({ options }: ParsedCommand): { stopAfter?: StopAfter } {
 /** `exclusion apart groups=failover1,failover2 kind=normal`. */
 export function exclusionOf(words: ParsedCommand): ExclusionSpec {
   onlyOptions(words, ["groups", "kind"]);
+  onlyFlags(words, 1);
   const { options, plain } = words;
   return {
     name: needed(plain[0], "exclusion NAME"),
@@ -183,6 +188,7 @@ export function monitorOf(words: ParsedCommand): MonitorSpec {
     "grace",
     "start-delay",
   ]);
+  onlyFlags(words, 1, ["check", "service", "adaptive"]);
   const { options, plain } = words;
   const servers = options.get("servers")?.split(",");
   const target = targetOf(needed(options.get("target"), "monitor NAME target=..."));

@@ -6,7 +6,7 @@ import type { EngineVerdict, OperatorRequest } from "../../../core/cluster/event
 import { saysBusy } from "../../../core/cluster/recovery/evidence.ts";
 import type { ClusterSpec } from "../../../core/cluster/spec.ts";
 import { partOfState, stateLines, stateNow } from "../../../core/cluster/state_text.ts";
-import { type HeldHeartbeat, World } from "../../../core/simulation/world.ts";
+import type { HeldHeartbeat, World } from "../../../core/simulation/world.ts";
 import type { Machine } from "../../../core/simulation/machine.ts";
 import { Random } from "../../../core/simulation/random.ts";
 import { clause } from "../../../core/messages/why.ts";
@@ -18,7 +18,10 @@ import { clusterOf, exclusionOf, groupOf, monitorOf } from "./cluster_spec.ts";
 import { escalation } from "./escalation.ts";
 import { problemsAt } from "./problems.ts";
 import { statusOf } from "./status.ts";
-import { durationOf, onlyOptions, parseCommand, type ParsedCommand } from "./words.ts";
+import { durationOf, onlyFlags, onlyOptions, parseCommand, type ParsedCommand } from "./words.ts";
+import { CheckedWorld } from "../checked_world.ts";
+import { SYMPTOMS } from "../../../core/base/symptom.ts";
+import { rejectUnknown } from "../../../core/simulation/options.ts";
 
 const STEADY: WorkConditions = {
   activateMs: [10, 10],
@@ -50,6 +53,8 @@ const OPERATOR_REQUESTS = new Set([
   "reset",
   "raise-version",
 ]);
+
+const ACTIVITIES = ["busy", "serving", "starved", "blocked", "absent"] as const;
 
 const MARKS = { info: " ", warning: "!", error: "!!" } as const;
 
@@ -92,6 +97,7 @@ export class ScenarioRunner {
     }
     const world = this.#world ??= this.#open(spec);
     if (!OPERATOR_REQUESTS.has(words.name)) onlyOptions(words, []);
+    onlyFlags(words, ...WORDS[words.name] ?? [0]);
     const answer = act(world, words) ?? [];
     return [...this.#newLines(world), ...answer];
   }
@@ -116,7 +122,7 @@ export class ScenarioRunner {
 }
 
 function open(spec: ClusterSpec): World {
-  const world = new World(spec, 1, STEADY, new MidpointRandom(1));
+  const world = new CheckedWorld(spec, 1, STEADY, new MidpointRandom(1));
   world.networkConditions = { loss: 0, duplicates: 0, delayMs: [1, 1] };
   world.keepTrace = true;
   if (spec.groups.some(({ resources }) => resources.some(({ cloud }) => cloud))) world.enableCloud();
@@ -127,6 +133,67 @@ function lineOf(line: Line): string {
   const { ms, server, reason } = line;
   return `${(ms / 1000).toFixed(3).padStart(8)} ${server} ${MARKS[reason.level].padEnd(2)} ${textOf(line)}`;
 }
+
+/** Command -> the number of its positional words, and the flags that may follow them. Default: no words. */
+const WORDS: Readonly<Record<string, readonly [positional: number, flags?: readonly string[]]>> = {
+  "api": [3],
+  "blind": [2],
+  "blip": [2],
+  "confirm": [1],
+  "crash": [1, ["losing-its-disk"]],
+  "cut": [3],
+  "deliver": [3, ["all"]],
+  "disk": [2],
+  "drain": [1, ["force"]],
+  "drop": [3, ["all"]],
+  "exits": [2],
+  "fail": [4, ["time", "times"]],
+  "failing": [4, [...ACTIVITIES, "died", "isStorageHung"]],
+  "fence": [2],
+  "fire": [2],
+  "force": [2, ["clear"]],
+  "foreign-thaw": [1],
+  "forget": [1],
+  "freeze": [2],
+  "freezes": [2],
+  "hang": [1, ["off"]],
+  "hold": [3],
+  "impostor": [2],
+  "install": [2],
+  "kill": [1],
+  "leave": [1],
+  "link": [2],
+  "lose": [3],
+  "mend": [3],
+  "mistake": [Infinity],
+  "move": [2],
+  "narrow": [3],
+  "no-power": [1],
+  "pause": [2],
+  "previous-release": [1],
+  "problems": [1],
+  "processor": [2],
+  "rekey": [1, ["back"]],
+  "reset": [1],
+  "restart-agent": [2],
+  "resume-monitor": [1],
+  "run": [1],
+  "slow": [2],
+  "start": [1],
+  "state": [2],
+  "stop": [1],
+  "stops": [3],
+  "suspend": [2],
+  "suspend-monitor": [2],
+  "terminated": [1],
+  "thaw": [1],
+  "tie-breaker": [2],
+  "undrain": [1],
+  "unseen": [2],
+  "verdict": [4],
+  "without-stop-times": [1],
+  "witness": [3],
+};
 
 type Act = (world: World, words: ParsedCommand) => string[] | void;
 
@@ -302,6 +369,8 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** A resource goes down without an agent noticing: `lose server1 failover1 app1`. */
   lose: (world, { plain }) => {
     const [server = "", group = "", resource = ""] = plain;
+    rejectUnknown("the groups", [group], namesIn(world, "groups"));
+    rejectUnknown("the resources", [resource], namesIn(world, "resources"));
     world.machine(server).upResources.get(group)?.delete(resource);
   },
   /**
@@ -317,10 +386,17 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     if (!failures) {
       throw new Error("usage: fail activation|deactivation|sweep|script|stall|guard|cleanup SERVER NAME N times");
     }
+    const kind = what === "script"
+      ? "monitors"
+      : ["sweep", "guard", "cleanup"].includes(what!)
+      ? "groups"
+      : "resources";
+    rejectUnknown(`the ${kind}`, [name], namesIn(world, kind));
     failures.set(name, Number(times));
   },
   /** `mistake server1 app2`: this new resource neither starts nor stops there; `mistake server1`: it is fixed. */
   mistake: (world, { plain: [server, ...resources] }) => {
+    rejectUnknown("the resources", resources, namesIn(world, "resources"));
     for (const machine of machines(world, server)) machine.setMisconfigured(resources);
   },
   /** `hang server1`: self-fencing exceeds its time limit; `hang server1 off`: it takes its usual time again. */
@@ -331,6 +407,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
    * `stops server1 10s [GROUP]`: its services need that long from the first request to stop, and nothing can kill them.
    */
   stops: (world, { plain }) => {
+    rejectUnknown("the groups", plain.slice(2), namesIn(world, "groups"));
     for (const machine of machines(world, plain[0])) {
       Object.assign(machine.conditions, { stopsMs: durationOf(plain[1]), slowGroup: plain[2] });
     }
@@ -416,7 +493,9 @@ const COMMANDS: Readonly<Record<string, Act>> = {
    * runs. The symptoms of a busy service are warnings.
    */
   failing: (world, { plain: [server, monitor = "", time, symptom = "", word] }) => {
-    const activity = (["busy", "serving", "starved", "blocked", "absent"] as const).find((one) => one === word);
+    rejectUnknown("the symptoms", [symptom], SYMPTOMS);
+    rejectUnknown("the monitors", [monitor], namesIn(world, "monitors"));
+    const activity = ACTIVITIES.find((one) => one === word);
     const found = word === "died" || word === "isStorageHung" ? { [word]: true } : activity && { activity };
     const status = saysBusy({ status: "warning", symptom }) ? "warning" : "error";
     const verdict: EngineVerdict = { status, code: 6, message: symptom, symptom, ...found };
@@ -445,6 +524,12 @@ const COMMANDS: Readonly<Record<string, Act>> = {
 
 function machines(world: World, name = "all"): readonly Machine[] {
   return name === "all" ? world.machines : [world.machine(name)];
+}
+
+function namesIn({ spec }: World, kind: "groups" | "resources" | "monitors"): string[] {
+  return (kind === "resources" ? spec.groups.flatMap(({ resources }) => resources) : spec[kind]).map(({ name }) =>
+    name
+  );
 }
 
 function isGroup(world: World, name: string): boolean {
@@ -483,6 +568,7 @@ function heldHeartbeats(
 
 function* links(world: World, plain: readonly string[]): Generator<[string, string]> {
   const oneWay = plain[1] === ">";
+  rejectUnknown("the words after a link", plain.slice(oneWay ? 3 : 2), []);
   const [a = "", b = ""] = oneWay ? [plain[0], plain[2]] : plain;
   for (const from of machines(world, a)) {
     for (const to of machines(world, b)) {

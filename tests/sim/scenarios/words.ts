@@ -1,4 +1,5 @@
 /** Parses a scenario's command into its name, positional words, `key=value` options, and one quoted text. */
+import { rejectUnknown } from "../../../core/simulation/options.ts";
 
 /** A parsed command. */
 export interface ParsedCommand {
@@ -59,7 +60,22 @@ export function namesOf(options: ReadonlyMap<string, string>, key: string, fallb
 
 /** Fails on unknown options: a misspelt one would silently test something else. */
 export function onlyOptions({ name, options }: ParsedCommand, known: readonly string[]): void {
-  for (const key of options.keys()) {
-    if (!known.includes(key)) throw new Error(`${name} has no option ${key}; it has ${known.join(", ") || "none"}`);
-  }
+  rejectUnknown(`the options of ${name}`, options.keys(), known);
+}
+
+/** Fails if the command has other words than `flags` after its first `positional` ones. */
+export function onlyFlags({ name, plain }: ParsedCommand, positional: number, flags: readonly string[] = []): void {
+  rejectUnknown(`the words of ${name}`, plain.slice(positional), flags);
+}
+
+/** An option that is a list of some of a few words. */
+export function someOf(
+  options: ReadonlyMap<string, string>,
+  key: string,
+  words: readonly string[],
+  fallback: readonly string[],
+): string[] {
+  const names = namesOf(options, key, fallback);
+  rejectUnknown(key, names, words);
+  return names;
 }

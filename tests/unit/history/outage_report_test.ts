@@ -296,7 +296,7 @@ Deno.test("outage report: a fault that is over is not listed as a cause", () => 
   cluster.play("cut server1 server2", "run 5s", "mend server1 server2", "run 5s");
   cluster.play("cut server1 server2", "cut server1 server3", "run 8s", "heal", "run 5s");
   const [first, ...more] = beginningText(storyOf(cluster));
-  assert.match(first!, /self-fencing.* failover1/);
+  assert.match(first!, /^Self-fencing failover1/);
   assert.deepEqual(more, []);
 });
 
