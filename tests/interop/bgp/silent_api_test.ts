@@ -44,7 +44,7 @@ Deno.test(
     await lab.until("the route has moved", async () => (await lab.routedTo()).some((name) => name !== activeServer));
     console.log(`figure: EC2 is silent: bgp is routed after ${Math.round(performance.now() - fromMs)} ms`);
     await lab.network.run("router", ["ping", "-c", "1", "-w", "30", VIP]);
-    await waitForLog(/awsvip1.*Describe/);
+    await waitForLog(/awsvip1.*ReplaceRoute.*timed out/);
     await waitForLog(/Monitor vipw1 is normal/);
     assert.doesNotMatch(newLogText(), /byApi is online/);
     assert.equal((await lab.routedTo()).length, 1);
