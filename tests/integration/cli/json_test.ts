@@ -179,7 +179,11 @@ groups:
     const found = await new Deno.Command("sh", { args: ["-c", "command -v ip"] }).output();
     await Deno.symlink(new TextDecoder().decode(found.stdout).trim(), join(directory, "ip"));
     const none = { PATH: directory };
-    const { status, out, err } = await spawned(["mirror", "status", "--server", "server1", "--json"], none, directory);
+    const { status, out, err } = await spawned(
+      ["mirror", "status", "--server", "server1", "--no-power", "--json"],
+      none,
+      directory,
+    );
     assert.equal(status, 0, err);
     const { mirror, peer } = JSON.parse(out);
     assert.deepEqual([mirror, peer], ["md1", "server2"]);

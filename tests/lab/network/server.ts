@@ -4,6 +4,8 @@
  * @module
  */
 import { join } from "node:path";
+import { SUPERVISOR_NAME } from "../../../core/os/linux/supervisor_lines.ts";
+import { parentOf } from "../../../core/os/linux/unit_reach.ts";
 import { SWITCH_NAME } from "../../../core/os/switch_lines.ts";
 import { fileURLToPath } from "node:url";
 import type { JoinedHistory } from "../../../core/features/history/joined_history.ts";
@@ -26,7 +28,7 @@ const STOP_MS = 15_000;
 
 /** The service's port. */
 export const APP_PORT = 7000;
-/** The programs that must never reach the machine that the lab runs on. */
+/** The programs that must never reach the machine that the lab runs on, even if `--no-power` had a bug. */
 const POWER_PROGRAMS = ["systemctl", "poweroff", "reboot", "shutdown"];
 /** `ip netns exec` mounts a /sys of its own, without the cgroups that a server has. */
 const WITH_CGROUPS = 'mount -t cgroup2 cgroup2 /sys/fs/cgroup; exec "$@"';
@@ -56,6 +58,8 @@ export class LabServer {
   readonly ip: string;
   #agent: Deno.ChildProcess | null = null;
   #agentEnded = false;
+  /** The time up to which {@linkcode power} has reported, as Unix time. */
+  #powerReportedMs = 0;
   /** Resolves when the exit of the latest agent has been recorded. */
   #ending: Promise<void> = Promise.resolve();
 
@@ -86,7 +90,9 @@ export class LabServer {
   /** Starts the agent. */
   start(): void {
     if (this.#agent) throw new Error(`the agent of ${this.name} runs already`);
-    const agent = this.#agent = this.#command(["run", "-c", this.#config, "--server", this.name], "piped").spawn();
+    // A namespace shares the kernel of this machine, so the agent must never take a power action.
+    const args = ["run", "-c", this.#config, "--server", this.name, "--no-power"];
+    const agent = this.#agent = this.#command(args, "piped").spawn();
     appendOutput(agent.stderr, join(this.parts.directory, "agent.log")).catch(() => {});
     this.#agentEnded = false;
     this.#ending = agent.status.then(() => {
@@ -175,6 +181,8 @@ export class LabServer {
       if (pid === this.#agent?.pid) continue;
       const line = (await Deno.readTextFile(`/proc/${pid}/cmdline`).catch(() => "")).replaceAll("\0", " ").trim();
       if (line === "" || (this.#agent && PASSING.test(line))) continue;
+      // A standby starts its supervisor as soon as a takeover is likely.
+      if (line.includes(SUPERVISOR_NAME) && this.#agent && parentOf(pid) === this.#agent.pid) continue;
       found.push(`${pid} ${line.replaceAll("\n", " ").slice(0, 60)}`);
     }
     return found;
@@ -192,20 +200,21 @@ export class LabServer {
     );
   }
 
-  /** Returns the power actions that the agent has attempted as a last resort. */
+  /** Returns the power actions that the agent would have taken, or has attempted, since the previous call. */
   async power(): Promise<string> {
     const path = join(this.parts.directory, "power");
-    const text = await Deno.readTextFile(path).catch(() => "");
-    if (text !== "") await run(["rm", "-f", path]);
-    return text.trim();
+    const attempted = await Deno.readTextFile(path).catch(() => "");
+    if (attempted !== "") await run(["rm", "-f", path]);
+    const withheld = (await this.#entries()).filter(({ time, code }) =>
+      code === "power-withheld" && Date.parse(time) > this.#powerReportedMs
+    );
+    if (withheld.length > 0) this.#powerReportedMs = Date.parse(withheld.at(-1)!.time);
+    return [attempted.trim(), ...withheld.map(({ text }) => text)].filter(Boolean).join("\n");
   }
 
   /** The lines of its journal from `fromMs` to `toMs` (Unix time), a line each, with milliseconds since `sinceMs`. */
   async journal(fromMs: number, toMs: number, sinceMs: number): Promise<string[]> {
-    const text = await Deno.readTextFile(join(this.parts.directory, "state", "journal.jsonl")).catch(() => "");
-    return text.split("\n").flatMap((line) => {
-      if (line === "") return [];
-      const { time, code, text } = entryOf(line);
+    return (await this.#entries()).flatMap(({ time, code, text }) => {
       const atMs = Date.parse(time);
       return !(atMs >= fromMs && atMs <= toMs)
         ? []
@@ -217,6 +226,11 @@ export class LabServer {
   async log(lines: number): Promise<string> {
     const text = await Deno.readTextFile(join(this.parts.directory, "agent.log")).catch(() => "no log");
     return text.trim().split("\n").slice(-lines).join("\n");
+  }
+
+  async #entries(): Promise<ReturnType<typeof entryOf>[]> {
+    const text = await Deno.readTextFile(join(this.parts.directory, "state", "journal.jsonl")).catch(() => "");
+    return text.split("\n").filter(Boolean).map(entryOf);
   }
 
   get #config(): string {
