@@ -5,7 +5,6 @@
  */
 import { join } from "node:path";
 import { SUPERVISOR_NAME } from "../../../core/os/linux/supervisor_lines.ts";
-import { parentOf } from "../../../core/os/linux/unit_reach.ts";
 import { SWITCH_NAME } from "../../../core/os/switch_lines.ts";
 import { fileURLToPath } from "node:url";
 import type { JoinedHistory } from "../../../core/features/history/joined_history.ts";
@@ -177,12 +176,13 @@ export class LabServer {
    */
   async orphans(): Promise<string[]> {
     const found: string[] = [];
+    // A standby starts its supervisor as soon as a takeover is likely.
+    let ownSupervisors = this.died ? 0 : 1;
     for (const pid of await this.network.processes(this.name)) {
       if (pid === this.#agent?.pid) continue;
       const line = (await Deno.readTextFile(`/proc/${pid}/cmdline`).catch(() => "")).replaceAll("\0", " ").trim();
       if (line === "" || (this.#agent && PASSING.test(line))) continue;
-      // A standby starts its supervisor as soon as a takeover is likely.
-      if (line.includes(SUPERVISOR_NAME) && this.#agent && parentOf(pid) === this.#agent.pid) continue;
+      if (line.includes(SUPERVISOR_NAME) && ownSupervisors-- > 0) continue;
       found.push(`${pid} ${line.replaceAll("\n", " ").slice(0, 60)}`);
     }
     return found;
