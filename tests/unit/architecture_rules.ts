@@ -293,6 +293,12 @@ const VARIABLES = "tests/integration/environment/variables.ts";
 const ISOLATED_TESTS =
   /^tests\/(?:integration\/environment|e2e\/agents|interop\/(?:independent|protocols))\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
 
+/** Matches the definition of a helper for waits or temporary directories, which the kit already has. */
+const KIT_HELPER =
+  /\bfunction\s+(?:until|eventually|sleep|inDirectory)\b|\bconst\s+(?:until|eventually|sleep|inDirectory)(?=\s*=\s*(?:async\s*)?[(<])/g;
+/** The files that may define one. The simulator waits in virtual time. */
+const MAY_DEFINE_HELPERS = /^tests\/(?:kit\/(?:wait|directory)\.ts$|sim\/)/;
+
 /**
  * Matches a duration that is formatted by hand. Only packages that can't import `core/base/durations.ts` may do that.
  */
@@ -402,6 +408,9 @@ export function violations(path: string, source: string): string[] {
   }
   if (path.startsWith("tests/unit/") && !SLOW_HELPERS.includes(path)) {
     forbid(code, SLOW_CODE, "is not for tests/unit; tests/integration has the same directories");
+  }
+  if (pkg === "tests" && !MAY_DEFINE_HELPERS.test(path)) {
+    forbid(code, KIT_HELPER, "repeats the kit; use tests/kit/wait.ts or tests/kit/directory.ts");
   }
   if (pkg.startsWith("core/") && path !== "core/base/held_files.ts") {
     forbid(code, /\bDeno\.rename\(/g, "fails on Windows while a file is open; use core/base/held_files.ts");

@@ -235,6 +235,10 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["tests/unit/aws/helpers.ts", `const sandbox = await startSandbox(vip);`, /is not for tests\/unit/],
   ["tests/integration/os/a_test.ts", `Deno.env.set("PATH", "");`, /one for all tests at once/],
   ["tests/integration/os/a_test.ts", `import { withEnv } from "../environment/variables.ts";`, /for themselves/],
+  ["tests/e2e/agents/a.ts", `export async function until<T>(poll) {}`, /function until repeats the kit/],
+  ["tests/lab/network/a.ts", `const eventually = async (holds) => {};`, /const eventually repeats the kit/],
+  ["tests/kit/a.ts", `const sleep = (ms) => delay(ms);`, /const sleep repeats the kit/],
+  ["tests/unit/a_test.ts", `function inDirectory(work) {}`, /function inDirectory repeats the kit/],
 ];
 
 Deno.test("architecture: each rule detects a violation", () => {
@@ -273,6 +277,9 @@ Deno.test("architecture: allowed code is not flagged", () => {
     ["core/agent/a.ts", `record([warning({ kind: "key-unusable", message: wordsOf(error) })]);`],
     ["tests/integration/os/a_test.ts", `await new Deno.Command("ls").output();`],
     ["tests/integration/environment/os/a_test.ts", `import { withEnv } from "../variables.ts";`],
+    ["tests/kit/wait.ts", `export function sleep(ms) {}`],
+    ["tests/sim/a.ts", `function until(world, isTrue) {}`],
+    ["tests/lab/network/a.ts", `const until = toMs ?? 0;\nfunction untilClosed(port) {}`],
   ];
   for (const [path, source] of fine) assert.deepEqual(violations(path, source), []);
 });
