@@ -109,8 +109,11 @@ export class Etcd implements AsyncDisposable {
   /** True once it listens; false when it has exited or does not listen in time. */
   async #answers(): Promise<boolean> {
     let ended = false;
-    void this.#process.status.then(() => ended = true);
-    return await happensWithin(START_MS, async () => ended || await this.#listens(), POLL_INTERVAL_MS) && !ended;
+    const exit = this.#process.status.then(() => ended = true);
+    const listens = await happensWithin(START_MS, async () => ended || await this.#listens(), POLL_INTERVAL_MS);
+    if (!ended) return listens;
+    await exit;
+    return false;
   }
 
   async #listens(): Promise<boolean> {
