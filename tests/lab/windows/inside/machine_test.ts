@@ -6,7 +6,8 @@ import { PROCESSES_KEY, serviceProcesses } from "../../../../core/os/windows/ser
 import { SERVICES_KEY } from "../../../../core/os/windows/service_settings.ts";
 import { ENVIRONMENT_KEY, setInPath } from "../../../../core/os/windows/search_path.ts";
 import { readTexts, readUnexpanded, writeValue } from "../../../../core/win32/registry.ts";
-import { eventually, IS_WINE, os, signal, test, wineTest } from "./on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { IS_WINE, os, signal, test, wineTest } from "./on_windows.ts";
 import { connectTcp } from "../../../../core/base/connect.ts";
 import { connectionsIn, readTable } from "../../../../core/os/windows/connections.ts";
 import { assertNoticesStall } from "../../../integration/conformance/overdue_abort.ts";
@@ -83,17 +84,20 @@ test("a service that does not stop is killed", async () => {
   await os.startService("deaf-service", signal);
   const late = new AbortController();
   const stopping = os.exec(os.stopServiceCommand("deaf-service"), { signal: late.signal });
-  await eventually(async () => await os.serviceState("deaf-service", signal) === "stopping");
+  await until("the service is stopping", async () => await os.serviceState("deaf-service", signal) === "stopping");
   late.abort(new Error("too late"));
   await assert.rejects(stopping, /too late/);
   assert.equal((await os.exec(os.killServiceCommand("deaf-service"), { signal })).status, 0);
-  await eventually(async () => await os.serviceState("deaf-service", signal) === "stopped");
+  await until("the service has stopped", async () => await os.serviceState("deaf-service", signal) === "stopped");
 });
 
 /** Starts the wrapper, and returns its processes. */
 async function startWrapper(): Promise<number[]> {
   await os.startService("wrapper-service", signal);
-  await eventually(async () => (await serviceProcesses("wrapper-service")).filter(isTool).length === 3);
+  await until(
+    "the service has three processes",
+    async () => (await serviceProcesses("wrapper-service")).filter(isTool).length === 3,
+  );
   return (await serviceProcesses("wrapper-service")).filter(isTool);
 }
 const isTool = (pid: number) => programOf(pid) === "tool.exe";
@@ -101,7 +105,7 @@ const isTool = (pid: number) => programOf(pid) === "tool.exe";
 test("a stop of a service waits for all its processes and kills them, unless they may stay", async () => {
   const pids = await startWrapper();
   await os.stopService("wrapper-service", signal, { keepsLeftovers: true });
-  await eventually(() => pids.filter(isTool).length === 2);
+  await until("two processes are left", () => pids.filter(isTool).length === 2);
   await withDeadline(signal, 12_000, (within) => os.stopService("wrapper-service", within));
   assert.deepEqual(pids.filter(isTool), []);
 });

@@ -3,9 +3,7 @@
  *
  * @module
  */
-import assert from "node:assert/strict";
 import { WindowsOs } from "../../../../core/os/windows/mod.ts";
-import { happensWithin } from "../../../kit/wait.ts";
 
 /** The system under test. */
 export const os = new WindowsOs();
@@ -32,9 +30,4 @@ export function wineTest(name: string, body: (directory: string) => Promise<void
 export function wineLacks(feature: string): boolean {
   if (IS_WINE) console.log(`figure: not tested, because Wine lacks ${feature}`);
   return IS_WINE;
-}
-
-/** Waits until something is true. */
-export async function eventually(isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  assert.ok(await happensWithin(60_000, isTrue), String(isTrue));
 }

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { isTrusted, rightsOf } from "../../../../core/win32/security.ts";
 import { activatingFor } from "../../../../core/os/programs.ts";
 import { keepOutputFiles, MAX_FILE_BYTES } from "../../../../core/os/windows/output_files.ts";
-import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
-import { sleep } from "../../../kit/wait.ts";
+import { IS_WINE, os, signal, test } from "./on_windows.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 
 /** Keeps output files as an agent does, and runs start programs. */
 function agentIn(directory: string, mark = `:${crypto.randomUUID()}:`) {
@@ -56,13 +56,13 @@ test("a daemon writes on after its agent has exited, and a later agent bounds it
   const { name } = [...Deno.readDirSync(`${directory}\\output`)].find(({ name }) => name.includes("stdout"))!;
   const file = `${directory}\\output\\${name}`;
   await Deno.writeTextFile(`${directory}\\flood`, "");
-  await eventually(() => Deno.statSync(file).size === MAX_FILE_BYTES + 2);
+  await until("the file is over its limit", () => Deno.statSync(file).size === MAX_FILE_BYTES + 2);
   await using agent = agentIn(directory, mark);
-  await eventually(() => Deno.statSync(file).size === 0);
+  await until("the file is emptied", () => Deno.statSync(file).size === 0);
   // Another start neither removes the daemon's files nor shares them.
   assert.equal((await agent.start("tool", "print", "1", "new")).stdout, "new\n");
   await Deno.writeTextFile(`${directory}\\again`, "");
-  await eventually(() => Deno.statSync(file).size > 0);
+  await until("the program writes again", () => Deno.statSync(file).size > 0);
   assert.equal(Deno.readTextFileSync(file).replaceAll("\0", ""), "again\n");
   await sleep(3_000);
   assert.ok(Deno.statSync(file).size > 0, "it is emptied again only when it has grown");
@@ -88,5 +88,8 @@ test("a start program gets pipes if the state directory fails or hangs", async (
     Deno.mkdir = mkdir;
     thawed.resolve();
   }
-  await eventually(async () => (await assertRuns(), agent.files().some((file) => Deno.statSync(file).size > 0)));
+  await until(
+    "a file has output",
+    async () => (await assertRuns(), agent.files().some((file) => Deno.statSync(file).size > 0)),
+  );
 });

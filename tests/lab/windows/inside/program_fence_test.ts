@@ -7,7 +7,8 @@ import { pidOf, resourceMark } from "../../../../core/os/marked_processes.ts";
 import { WRITE_FILES } from "../../../../core/os/windows/last_resort.ts";
 import script from "../../../../plugins/script/resource.ts";
 import { planned, stops } from "../../../integration/os/plan.ts";
-import { eventually, os, signal, test } from "./on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { os, signal, test } from "./on_windows.ts";
 
 function groupIn(directory: string) {
   const mark = markOf(directory, "a", "g");
@@ -26,7 +27,7 @@ test("program fence: it kills only its own resource, and nothing once it is disa
   assert.deepEqual([fence.kill(), (await left()).length], [false, 2]);
   await fence.refresh("starting", signal);
   assert.equal(fence.kill(), true);
-  await eventually(async () => (await left("app")).length === 0);
+  await until("no process is left", async () => (await left("app")).length === 0);
   assert.equal((await left("db")).length, 1);
   await os.killMarked(mark, signal);
 });

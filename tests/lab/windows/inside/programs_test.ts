@@ -11,9 +11,9 @@ import { library, wide } from "../../../../core/win32/library.ts";
 import { programFinding } from "../../../../core/plugin/program_finding.ts";
 import { planned, stops } from "../../../integration/os/plan.ts";
 import { checkTemplate } from "../../../integration/plugins/drop_in_script.ts";
-import { eventually, os, signal, test } from "./on_windows.ts";
+import { os, signal, test } from "./on_windows.ts";
 import { assertNoticesStall } from "../../../integration/conformance/overdue_abort.ts";
-import { sleep } from "../../../kit/wait.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 
 const stdoutOf = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
 
@@ -75,10 +75,10 @@ test("an aborted program is killed with its children, and the daemons of its gro
   await os.exec(["tool", "daemon", "x"], { env, signal });
   const daemon = (await left()).join();
   const hanging = os.exec(["tool", "hang", "x"], { env, signal: late.signal });
-  await eventually(async () => (await left()).length === 3);
+  await until("three processes run", async () => (await left()).length === 3);
   late.abort(new Error("too late"));
   await assert.rejects(hanging, /too late/);
-  await eventually(async () => (await left()).join() === daemon);
+  await until("only the daemon is left", async () => (await left()).join() === daemon);
   await os.killMarked(env.BATON_MARK, signal);
 });
 
@@ -99,7 +99,7 @@ test("unresponsive hosts don't occupy the threads for file I/O", async () => {
   const texts = Promise.all(
     hosts.flatMap(({ stdout, stderr }) => [stdout, stderr].map((one) => new Response(one).text())),
   );
-  await eventually(() => Promise.resolve(pids.length === length));
+  await until(`${length} processes have started`, () => Promise.resolve(pids.length === length));
   await Deno.stat(".");
   for (const host of hosts) host.kill();
   assert.deepEqual(await Promise.all(hosts.map(async ({ status }) => (await status).code)), [...pids.fill(137), 126]);

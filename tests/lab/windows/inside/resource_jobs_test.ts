@@ -7,8 +7,8 @@ import { jobOfMark } from "../../../../core/os/windows/jobs.ts";
 import { spawn } from "../../../../core/os/windows/spawn.ts";
 import script from "../../../../plugins/script/resource.ts";
 import { planned, stops } from "../../../integration/os/plan.ts";
-import { eventually, os, signal, test } from "./on_windows.ts";
-import { sleep } from "../../../kit/wait.ts";
+import { os, signal, test } from "./on_windows.ts";
+import { sleep, until } from "../../../kit/wait.ts";
 
 /** Returns a group of scripts. The one named `kept` keeps its leftovers. */
 function groupOf(directory: string, ...names: string[]) {
@@ -60,7 +60,7 @@ test("a later agent finds the job of a resource, adds to it, and kills it", asyn
   await start("app");
   assert.deepEqual([(await left("app")).length, (await left()).length], [2, 3]);
   assert.ok(jobOfMark(resourceMark(mark, "app")).kill());
-  await eventually(async () => (await left()).length === 1);
+  await until("one process is left", async () => (await left()).length === 1);
   assert.deepEqual(await left(), await left("db"));
   await os.killMarked(mark, signal);
 });
@@ -96,7 +96,7 @@ test("with a stop time, a dead man's switch waits for the daemon of each resourc
   const resources = ["app", "db"].map((name) => planned(name, stop(name), { programs: true }));
   const armed = await os.deadMansSwitch(stops([], 60_000, { mark, resources, poolMs: 60_000, stopTimeMs: 60_000 }));
   armed.alive(1);
-  await eventually(() => stopped().length > 0);
+  await until("the stop command has run", () => stopped().length > 0);
   await sleep(2_000);
   assert.deepEqual([stopped(), (await left("app")).length], [["app"], 1]);
   await os.killMarked(resourceMark(mark, "app"), signal);

@@ -7,11 +7,13 @@ import { serviceProcesses } from "../../../../core/os/windows/service_processes.
 import { SERVICES_KEY } from "../../../../core/os/windows/service_settings.ts";
 import { killService } from "../../../../core/os/windows/services.ts";
 import { writeValue } from "../../../../core/win32/registry.ts";
-import { eventually, os, signal, test, wineTest } from "./on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { os, signal, test, wineTest } from "./on_windows.ts";
 
 const isTool = (pid: number) => programOf(pid) === "tool.exe";
 const sc = (...args: string[]) => os.exec(["sc", ...args], { signal });
-const becomes = (name: string, state: string) => eventually(async () => await os.serviceState(name, signal) === state);
+const becomes = (name: string, state: string) =>
+  until(`${name} is ${state}`, async () => await os.serviceState(name, signal) === state);
 
 /** Starts `tool.exe VERB` as a service, as the agent does, and returns its fence. */
 async function started(name: string, verb = "service") {
@@ -25,11 +27,14 @@ async function started(name: string, verb = "service") {
 
 test("fence: a kill ends a service with its descendants, and needs no thread", async () => {
   const fence = await started("fence-tree", "wrapper-service");
-  await eventually(async () => (await serviceProcesses("fence-tree")).filter(isTool).length === 3);
+  await until(
+    "the service has three processes",
+    async () => (await serviceProcesses("fence-tree")).filter(isTool).length === 3,
+  );
   const pids = await serviceProcesses("fence-tree"), beganMs = performance.now();
   assert.deepEqual([fence.unkillable, fence.kill()], [undefined, true]);
   console.log(`figure: the kill of a service takes ${(performance.now() - beganMs).toFixed(1)} ms`);
-  await eventually(() => !pids.some(isTool));
+  await until("the processes have ended", () => !pids.some(isTool));
   await os.stopService("fence-tree", signal);
   assert.equal(fence.kill(), false, "the manager may have started it again");
 });
@@ -84,7 +89,7 @@ test("health: only an administrator's stop is clean", async () => {
     await becomes(name, "stopped");
     const { isStoppedCleanly = false } = await os.serviceHealth(name, signal);
     killProcess(child);
-    await eventually(() => !isTool(child));
+    await until("the child has ended", () => !isTool(child));
     assert.equal((await os.serviceHealth(name, signal)).isStoppedCleanly ?? false, isStoppedCleanly, "a leftover");
     await os.stopService(name, signal);
     return isStoppedCleanly;
@@ -128,8 +133,8 @@ test("processes compete only if they work on a saturated machine", async () => {
   );
   const idle = new Deno.Command("tool.exe", { args: ["sleep", "idle"] }).spawn();
   try {
-    await eventually(() => isCompeting(spinners.map(({ pid }) => pid), signal));
-    await eventually(async () => !await isCompeting([idle.pid], signal));
+    await until("the busy processes compete for the CPU", () => isCompeting(spinners.map(({ pid }) => pid), signal));
+    await until("the idle process does not compete", async () => !await isCompeting([idle.pid], signal));
   } finally {
     for (const one of [...spinners, idle]) one.kill();
   }

@@ -6,7 +6,8 @@ import { ioOfProcess } from "../../../../core/os/windows/process_io.ts";
 import { programOf } from "../../../../core/os/windows/processes.ts";
 import { findProgram } from "../../../../core/win32/command_line.ts";
 import service from "../../../../plugins/service/resource.ts";
-import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { IS_WINE, os, signal, test } from "./on_windows.ts";
 
 /** Starts `tool.exe VERB` as a service, and stops it on the ladder. */
 async function stopAsHung(verb: string) {
@@ -45,7 +46,7 @@ test("ladder: a service that is a container engine's client is not killable", as
   await os.exec(["sc", "create", "client", "binpath=", `${directory}\\docker.exe slow-service`], { signal });
   await os.startService("client", signal);
   const stopping = os.stopService("client", signal);
-  await eventually(async () => await os.serviceState("client", signal) === "stopping");
+  await until("the dependent service is stopping", async () => await os.serviceState("client", signal) === "stopping");
   const { pids, isComplete, killable } = await os.inspectStop("client", signal);
   await stopping;
   assert.deepEqual([pids.length > 0, isComplete, killable], [true, false, []]);

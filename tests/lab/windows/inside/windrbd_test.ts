@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { ResumeRequests } from "../../../../core/features/mirror/resume_requests.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../../core/base/own_command.ts";
 import { handlerBatch, handlerIn, removalBatch } from "../../../../plugins/mirror-disk/windows/batch.ts";
-import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { IS_WINE, os, signal, test } from "./on_windows.ts";
 
 const env = IS_WINE ? { DENO_DIR: Deno.env.get("DENO_DIR")! } : {};
 
@@ -17,7 +18,7 @@ test("the handler resumes writes only if the agent allows it", async (directory)
   const questions = new ResumeRequests(directory);
   await questions.open();
   const asking = ask();
-  await eventually(async () => (await questions.pending()).length === 1);
+  await until("a question is pending", async () => (await questions.pending()).length === 1);
   await questions.allow(await questions.pending(), 60_000, signal);
   assert.equal(await asking, 4);
   await Deno.writeTextFile(`${directory}\\agent`, "999996");

@@ -10,7 +10,8 @@ import { ENVIRONMENT_KEY } from "../../../../core/os/windows/search_path.ts";
 import { serviceProcesses } from "../../../../core/os/windows/service_processes.ts";
 import { killProcess } from "../../../../core/os/windows/processes.ts";
 import { freePort } from "../../../../sandbox/demo/ports.ts";
-import { eventually, IS_WINE, os, signal, test, wineLacks } from "../inside/on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { IS_WINE, os, signal, test, wineLacks } from "../inside/on_windows.ts";
 import { asOrdinaryUser, firewallRules, powerShell, withClockShifted } from "./administrator.ts";
 import { loopback } from "../../../kit/loopback.ts";
 
@@ -53,9 +54,11 @@ groups:
   }
   await Deno.writeTextFile(`${other.directory}\\machine\\services\\service`, "stopped");
   const activeIs = (name: string) =>
-    eventually(async () =>
-      (await other.status())?.view.groups[0]?.servers.some((one) => one.name === name && one.status === "online") ??
-        false
+    until(
+      `${name} is active`,
+      async () =>
+        (await other.status())?.view.groups[0]?.servers.some((one) => one.name === name && one.status === "online") ??
+          false,
     );
   const installed = (...args: string[]) => baton(`${HOME}\\baton.exe`, HOME, ...args);
   try {
@@ -104,11 +107,14 @@ groups:
       assert.ok((await os.selfStarts("baton", signal)).afterFailure);
       const { run } = await os.serviceHealth("baton", signal);
       killProcess(Number(run));
-      await eventually(async () => await os.serviceState("service", signal) === "stopped");
+      await until("the service has stopped", async () => await os.serviceState("service", signal) === "stopped");
       await activeIs("other");
       assert.ok(!(await addresses()).includes(ADDRESS));
-      await eventually(async () => ![undefined, run].includes((await os.serviceHealth("baton", signal)).run));
-      await eventually(() => installed("move", "main", "real").then(() => true, () => false));
+      await until(
+        "the agent runs again",
+        async () => ![undefined, run].includes((await os.serviceHealth("baton", signal)).run),
+      );
+      await until("a move succeeds", () => installed("move", "main", "real").then(() => true, () => false));
     }
 
     assert.match(await installed("uninstall"), /Stopping main here; other can take it over/);
@@ -125,7 +131,10 @@ groups:
 
 test("the firewall rules follow the configuration, and an upgrade opens no port", async (directory) => {
   for (const path of [`${HOME}\\cluster.yaml`, `${HOME}\\baton.key`, STATE]) {
-    await eventually(() => Deno.remove(path, { recursive: true }).then(() => true, () => !existsSync(path)));
+    await until(
+      "the directory is removed",
+      () => Deno.remove(path, { recursive: true }).then(() => true, () => !existsSync(path)),
+    );
   }
   const [port, statusPort] = [freePort(), freePort()];
   const fileWith = (host: string) =>
@@ -142,7 +151,9 @@ groups: { main: { resources: { app: { type: service, service: service } } } }
   };
   const hasFirewall = !wineLacks("a firewall");
   const rulesAre = async (...wanted: string[]) => {
-    if (hasFirewall) await eventually(async () => String(await firewallRules()) === String(wanted));
+    if (hasFirewall) {
+      await until("the firewall has the rules", async () => String(await firewallRules()) === String(wanted));
+    }
   };
   const interconnect = [`baton-heartbeats True UDP ${port}`, `baton-requests True TCP ${port}`];
   await writePrivate(`${directory}\\cluster.yaml`, fileWith("127.0.0.1"));
@@ -150,7 +161,7 @@ groups: { main: { resources: { app: { type: service, service: service } } } }
   await baton(BUILT, directory, "install", "--now", "--no-power", "--server", "real");
   try {
     await rulesAre(...interconnect);
-    await eventually(() => installed("status").then(() => true, () => false));
+    await until("the status answers", () => installed("status").then(() => true, () => false));
     await bindTo("0.0.0.0");
     await rulesAre(...interconnect, `baton-status True TCP ${statusPort}`);
 

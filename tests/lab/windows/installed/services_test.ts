@@ -4,7 +4,8 @@ import { delay, withDeadline } from "../../../../core/base/deadline.ts";
 import { serviceProcesses } from "../../../../core/os/windows/service_processes.ts";
 import { programOf } from "../../../../core/os/windows/processes.ts";
 import service from "../../../../plugins/service/resource.ts";
-import { eventually, os, signal, test, wineLacks } from "../inside/on_windows.ts";
+import { until } from "../../../kit/wait.ts";
+import { os, signal, test, wineLacks } from "../inside/on_windows.ts";
 import { run } from "./administrator.ts";
 
 /** The delay of the recovery action, and a time after which Windows would certainly have taken it. */
@@ -18,7 +19,7 @@ const setRestart = (name: string) =>
 const statesOf = (...services: { name: string }[]) =>
   Promise.all(services.map(({ name }) => os.serviceState(name, within())));
 const allStop = (...services: { name: string }[]) =>
-  eventually(async () => (await statesOf(...services)).every((state) => state === "stopped"));
+  until("the services have stopped", async () => (await statesOf(...services)).every((state) => state === "stopped"));
 
 /** Creates `tool.exe VERB` as a service, with further options of `sc create`. */
 async function create(verb: string, ...options: string[]) {
@@ -83,7 +84,7 @@ test("Windows does not restart a service that Baton has killed, although it rest
   await setRestart(one.name);
   const first = await processOf();
   await run("taskkill.exe", "/f", "/pid", first);
-  await eventually(async () => ![undefined, first].includes(await processOf()));
+  await until("the service has a new process", async () => ![undefined, first].includes(await processOf()));
   await kill(one.name);
   await allStop(one);
   await delay(QUIET_MS, signal);
@@ -100,7 +101,7 @@ async function isFencedByKill(change: (name: string) => Promise<unknown>): Promi
   const fence = os.serviceFence(one.name, `:${crypto.randomUUID().replaceAll("-", "")}:`);
   await fence.refresh("running", within());
   if (!fence.kill()) return false;
-  await eventually(() => pids.every((pid) => programOf(pid) === undefined));
+  await until("the processes have ended", () => pids.every((pid) => programOf(pid) === undefined));
   await allStop(one);
   return true;
 }
