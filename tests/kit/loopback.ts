@@ -1,18 +1,16 @@
 /**
  * Real agents on loopback. Every one is a `Machine`, which starts it, keeps its log, asks for its status and ends it.
+ * They run from source, and so on the runtime of releases, unless a test gives them an executable.
  *
  * @module
  */
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Kind } from "../../sandbox/demo/kind.ts";
-import { Machine, type MachineParts, runMachinesWith } from "../../sandbox/demo/machine.ts";
+import { Machine, type MachineParts } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import type { Times } from "../../sandbox/demo/times.ts";
-import { BATON } from "./baton.ts";
 import { Cluster, type HostFactory } from "./cluster.ts";
 import { rejectUnknown } from "./unknown_options.ts";
-
-runMachinesWith((args) => [...BATON, ...args]);
 
 /** The options of a server on loopback. */
 export type LoopbackOptions = Partial<

@@ -113,7 +113,7 @@ export class ServerFixture<Options> implements AsyncDisposable {
     );
   }
 
-  /** Runs an agent, from `BATON_EXECUTABLE` if that is set, until this monitor passes. */
+  /** Runs an agent until this monitor passes. */
   async passesInAgent(monitor: Written): Promise<void> {
     await using cluster = await Cluster.on(loopback);
     const password = String(monitor.password).replace(/^file:/, () => `file:${this.bench.folder}/`);
