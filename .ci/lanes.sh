@@ -12,7 +12,7 @@ declare -a NETWORK=(iproute2 nftables iputils-ping perl) COMPILER=(gcc libc6-dev
 # Prepares a run.
 begin() {
   export NO_COLOR=1 DENO_NO_UPDATE_CHECK=1
-  # A test that lacks root or a program fails here instead of being skipped (tests/needs.ts).
+  # A test that lacks root or a program fails here instead of being skipped (tests/kit/needs.ts).
   export BATON_TEST_ALL=1
   unset RUST_BACKTRACE BATON_EXECUTABLE
   scratch=$(mktemp -d) || exit 1

@@ -89,7 +89,7 @@ groups:
     const warnings = lines.slice(1, 3);
     const [applied, ran] = await Promise.all([
       baton(["apply", path, "-c", path, "--dry-run"]),
-      baton(["run", "-c", path, "--server", "nobody"]),
+      baton(["run", "--no-power", "-c", path, "--server", "nobody"]),
     ]);
     assert.deepEqual([applied.status, warningsIn(applied.err)], [0, warnings], applied.err);
     assert.deepEqual([ran.status, warningsIn(ran.err)], [2, warnings], ran.err);
@@ -114,7 +114,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
 `,
       );
       await Deno.writeTextFile(join(dir, "baton.key"), `${"ab".repeat(32)}\n`, { mode: 0o600 });
-      const ran = await baton(["run", "-c", path, "--server", "server1", "--status", "nonsense"]);
+      const ran = await baton(["run", "--no-power", "-c", path, "--server", "server1", "--status", "nonsense"]);
       assert.equal(ran.status, 2, ran.err);
       assert.match(ran.err, /--status nonsense: .*HOST:PORT/);
       assert.deepEqual((await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name).sort(), [
@@ -179,7 +179,12 @@ Deno.test("an invalid configuration makes every command exit with 2 and print on
       "timming:",
     );
     await Deno.writeTextFile(path, text);
-    for (const { status, out, err } of await Promise.all([baton(["check", path]), baton(["run", "-c", path])])) {
+    for (
+      const { status, out, err } of await Promise.all([
+        baton(["check", path]),
+        baton(["run", "--no-power", "-c", path]),
+      ])
+    ) {
       assert.equal(status, 2);
       assert.equal(out, "");
       const lines = err.trim().split("\n");

@@ -24,7 +24,10 @@ Deno.test({
 groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }\n`,
       );
       // The agent runs `ip` to list the network interfaces before it binds or starts anything.
-      const { status, err } = await baton(["run", "-c", path], { PATH: "/nonexistent-folder", BATON_SANDBOX: "" });
+      const { status, err } = await baton(["run", "--no-power", "-c", path], {
+        PATH: "/nonexistent-folder",
+        BATON_SANDBOX: "",
+      });
       assert.equal(status, 1);
       const [, code] = /^error: .*\bip\b.*install.* \(explain (\d+)\)$/m.exec(err) ?? [];
       assert.equal(code, "99", err);

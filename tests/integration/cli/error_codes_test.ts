@@ -127,7 +127,7 @@ async function failureOf(...args: string[]): Promise<{ status: number; err: stri
   if (args[0] === "run") {
     const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
     const { code, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "-q", "--no-check", main, ...args],
+      args: ["run", "-A", "-q", "--no-check", main, ...args, "--no-power"],
       env: { NO_COLOR: "1" },
     }).output();
     return { status: code, err: new TextDecoder().decode(stderr).trimEnd() };

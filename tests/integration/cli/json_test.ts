@@ -179,11 +179,7 @@ groups:
     const found = await new Deno.Command("sh", { args: ["-c", "command -v ip"] }).output();
     await Deno.symlink(new TextDecoder().decode(found.stdout).trim(), join(directory, "ip"));
     const none = { PATH: directory };
-    const { status, out, err } = await spawned(
-      ["mirror", "status", "--server", "server1", "--no-power", "--json"],
-      none,
-      directory,
-    );
+    const { status, out, err } = await spawned(["mirror", "status", "--server", "server1", "--json"], none, directory);
     assert.equal(status, 0, err);
     const { mirror, peer } = JSON.parse(out);
     assert.deepEqual([mirror, peer], ["md1", "server2"]);
@@ -205,7 +201,7 @@ servers: { server1: { interconnect: "127.0.0.1:${freePort()}" } }
 groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 `,
     );
-    await using agent = batonCommand(["run", "-c", file, "--server", "server1", "--json"], {
+    await using agent = batonCommand(["run", "-c", file, "--server", "server1", "--no-power", "--json"], {
       stdout: "piped",
       stderr: "null",
     }).spawn();
