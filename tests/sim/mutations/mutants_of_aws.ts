@@ -52,8 +52,8 @@ export const MUTANTS_OF_AWS: readonly Mutant[] = [
   },
   {
     name: "aws: an unsettled address is not read",
-    within: 150,
-    aws: true,
+    within: 1,
+    history: "aws_address_returns_while_changes_fail.txt",
     file: "groups/cloud_addresses.ts",
     from: "return !isSettled || Object.keys",
     to: "return Object.keys",
