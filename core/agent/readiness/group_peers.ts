@@ -45,9 +45,11 @@ export class GroupPeers implements Watcher {
     const others = named(groups, group)?.servers.filter(({ name }) => name !== me) ?? [];
     const peers = others.map(({ name, ready, why }) => {
       const server = named(servers, name), wasActive = name === (last ?? name);
+      // This agent may not have seen the group there, but an unfinished drain names its source.
+      const isSource = name === last || (server?.drained?.left.some((one) => one.group === group) ?? false);
       // A server that takes over nothing by itself counts only as the intact source of a planned move.
       const isWilling = server?.drained || named(groups, group)?.byHand
-        ? name === last && !server?.obstacles?.some((one) => one.kind === "start" && one.group === group)
+        ? isSource && !server?.obstacles?.some((one) => one.kind === "start" && one.group === group)
         : ready || PASSING.includes(why?.kind);
       const isCandidate = isWilling && server?.status === "online", hasFailed = why?.kind === "cools-down";
       return { name, host: hostOf(name), isActive: name === active, wasActive, isCandidate, hasFailed };

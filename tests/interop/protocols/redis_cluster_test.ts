@@ -103,7 +103,7 @@ for (const flavor of FLAVORS) {
     await a.cli("set", "latest", "1");
     await a.baton("drain", a.name, "--force", "--wait", "1");
     await site.until("b has tried again", async () => {
-      assert.ok(!await b.isPrimary());
+      assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);
       return b.machine.log().split("Released main").length > 2;
     });
     assert.ok((await a.baton("undrain", a.name)).success);
