@@ -73,20 +73,28 @@ async function exposedFinding(what: string, path: string, code: FaultCode): Prom
 }
 
 async function stateFindings(directory: string, limitMs: number, running: boolean): Promise<Finding[]> {
-  const mustCreate = !running && await Deno.lstat(directory).then(() => false, () => true);
+  const what = `state ${directory}`;
+  const open = await exposedFinding(what, directory, FAULT_CODES.stateDirectory);
+  if (open !== undefined) return [open];
+  if (running || await Deno.lstat(directory).then(() => true, () => false)) {
+    return await writeTestFindings(what, directory, limitMs, false);
+  }
+  // Only the agent creates the directory: it may be starting right now, and under another account.
+  const standIn = join(dirname(directory), `.preflight-${crypto.randomUUID()}`);
   try {
-    return await writeTestFindings(directory, limitMs, mustCreate);
+    return await writeTestFindings(what, standIn, limitMs, true);
   } finally {
-    // Remove the test directory, so that the agent creates it under its own account.
-    if (mustCreate) await Deno.remove(directory).catch(() => {});
+    await Deno.remove(standIn).catch(() => {});
   }
 }
 
-async function writeTestFindings(directory: string, limitMs: number, mustCreate: boolean): Promise<Finding[]> {
-  const open = await exposedFinding(`state ${directory}`, directory, FAULT_CODES.stateDirectory);
-  if (open !== undefined) return [open];
+async function writeTestFindings(
+  what: string,
+  directory: string,
+  limitMs: number,
+  mustCreate: boolean,
+): Promise<Finding[]> {
   const probe = join(directory, `.preflight-${crypto.randomUUID()}`);
-  const what = `state ${directory}`;
   const startedMs = performance.now();
   let tookMs = 0;
   try {

@@ -9,7 +9,7 @@ const findingsFor = async (dir: string, running: boolean) => {
 };
 const names = (dir: string) => [...Deno.readDirSync(dir)].map(({ name }) => name);
 
-Deno.test("preflight: a state directory that does not exist yet is created as a test, and removed again", () =>
+Deno.test("preflight: a state directory that does not exist yet is tested, but not created", () =>
   inDirectory(async (dir) => {
     const found = await findingsFor(dir, false);
     assert.ok(found.length > 0 && found.every(({ code, message }) => code === null || /free/.test(message)));
@@ -25,4 +25,19 @@ Deno.test("preflight: a running agent does not recreate a state directory that w
     assert.deepEqual([found?.status, found?.code], ["error", 308]);
     assert.match(found!.message, /is not writable/);
     assert.deepEqual(names(dir), []);
+  }));
+
+Deno.test("preflight: the state directory of an agent that starts during the check stays", () =>
+  inDirectory(async (dir) => {
+    const { mkdir } = Deno;
+    Deno.mkdir = async (path, options) => {
+      await mkdir(join(dir, "state"), { recursive: true, mode: 0o700 });
+      await mkdir(path, options);
+    };
+    try {
+      await findingsFor(dir, false);
+    } finally {
+      Deno.mkdir = mkdir;
+    }
+    assert.deepEqual(names(dir), ["state"]);
   }));
