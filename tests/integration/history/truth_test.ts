@@ -14,6 +14,8 @@ const STOP_TOLERANCE_MS = 1_000;
 const directory = new URL("../../sim/scenarios/", import.meta.url);
 const names = [...Deno.readDirSync(directory)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
+const isRepair = ({ event }) => event.type === "reason" && event.reason.kind === "address-reconciled";
+
 Deno.test("outage report: no real outage is longer than the reported one, and no served group is reported as down", () => {
   let outages = 0;
   let exact = 0;
@@ -36,14 +38,17 @@ Deno.test("outage report: no real outage is longer than the reported one, and no
     // Without one of its resources, a group counts as online.
     const partial = records.some(({ event }) => event.type === "reason" && event.reason.kind === "online-without");
     if (outageMs === null || last?.toMs !== Infinity || partial) continue;
+    // The latest outage was a wrong address while the service ran on, which `services` does not record.
+    if (began!.ms > last.fromMs + STOP_TOLERANCE_MS && records.some(isRepair)) continue;
     const reallyMs = last.fromMs - before!.toMs;
     assert.ok(
       outageMs >= reallyMs - TRANSIT_TOLERANCE_MS,
       `${name}: ${outageMs} ms are told, ${reallyMs} ms were real`,
     );
     outages += 1;
-    // The simulated switch of a killed agent takes its time, and a slow resource is on before it has started.
-    const inexact = blocks.some(({ command }) => /^(quietly )?(kill|slow) /.test(command));
+    // The simulated switch of a killed agent takes its time, and a resource that is slow or waits for AWS is on
+    // before it has started.
+    const inexact = blocks.some(({ command }) => /^(quietly )?(kill|slow|api) /.test(command));
     if (began!.how !== "ended" || began!.laterMs === null || inexact) continue;
     const leastMs = outageMs - began!.laterMs;
     assert.ok(

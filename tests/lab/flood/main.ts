@@ -22,7 +22,8 @@ const MAX_LINES = 100;
 const HANGS_MS = 30_000;
 const GENERATOR = fileURLToPath(new URL("./generator.c", import.meta.url));
 
-const USAGE = `deno task suite tests/lab/flood [--seconds N] [--rate N] [--load N] [--only KIND]
+const USAGE = `deno task suite tests/lab/flood [--seconds N] [--rate N] [--load N]
+                                [--only KIND]
 
 Sends many packets of one kind after the other to a carrier on a busy machine.
 No group may move. Needs Linux, root and a C compiler.

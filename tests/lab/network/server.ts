@@ -25,6 +25,9 @@ const APP = fileURLToPath(new URL("./app.pl", import.meta.url));
 /** The timeout of a graceful stop of an agent. */
 const STOP_MS = 15_000;
 
+/** Longer than TCP needs to repeat a lost packet, which takes 1 s at the start of a connection. */
+const MOVE_REQUEST_MS = 5_000;
+
 /** The service's port. */
 export const APP_PORT = 7000;
 /** The programs that must never reach the machine that the lab runs on, even if `--no-power` had a bug. */
@@ -146,7 +149,7 @@ export class LabServer {
   async move(group: string, to: string): Promise<void> {
     let text = "";
     await until("the move is accepted", async () => {
-      const response = await this.parts.api.ask(this.ip, "operations/move", 1_000, { group, to });
+      const response = await this.parts.api.ask(this.ip, "operations/move", MOVE_REQUEST_MS, { group, to });
       text = await response.text();
       if (response.ok) return true;
       // A busy machine made the other server respond late. It is eligible again once it has been prompt for the

@@ -24,7 +24,7 @@ export class RecordedCluster extends SimulatedHistory {
   readonly services = new Map<string, Service[]>();
   readonly #stage = new ScenarioRunner((world) => {
     this.follow(world);
-    for (const { name, resources } of world.spec.groups) this.#serve(world, name, resources.length);
+    for (const group of world.spec.groups) this.#serve(world, group);
   });
 
   constructor() {
@@ -41,12 +41,14 @@ export class RecordedCluster extends SimulatedHistory {
     return this.records.filter(({ server }) => !servers.includes(server));
   }
 
-  #serve({ machines, nowMs }: World, group: string, resources: number): void {
+  #serve({ machines, nowMs, cloud }: World, { name: group, resources }: World["spec"]["groups"][number]): void {
     const services = this.services.get(group) ?? [];
     this.services.set(group, services);
     for (const { name: server, upResources } of machines) {
       const open = services.find((service) => service.server === server && service.toMs === Infinity);
-      const served = upResources.get(group)?.size === resources;
+      // Clients don't reach a server that still waits for its cloud address.
+      const isReached = resources.every((one) => !one.cloud?.address || cloud?.route(one.name) === server);
+      const served = upResources.get(group)?.size === resources.length && (open !== undefined || isReached);
       if (served && !open) services.push({ server, fromMs: nowMs, toMs: Infinity });
       if (!served && open) open.toMs = nowMs;
     }
