@@ -111,6 +111,25 @@ for (const flavor of FLAVORS) {
     assert.equal(await a.cli("get", "latest"), "1");
   });
 
+  Deno.test(`${flavor}: a standby that is behind and joins after a forced drain waits too`, async () => {
+    await using site = await Site.create(flavor, "abc");
+    const [a, b, c] = await site.run();
+    await a.baton("drain", c.name);
+    await b.machine.stop();
+    await b.cutOff();
+    await a.cli("set", "latest", "1");
+    await a.baton("drain", a.name, "--force", "--wait", "1");
+    await site.until("a has stopped", async () => !await a.isPrimary());
+    b.startAgent();
+    await site.until("b has tried twice", async () => {
+      assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);
+      return b.machine.log().split("Released main").length > 2;
+    });
+    assert.ok((await a.baton("undrain", a.name)).success);
+    await site.serves(a);
+    assert.equal(await a.cli("get", "latest"), "1");
+  });
+
   Deno.test(`${flavor}: a restarted primary yields only to newer data`, async () => {
     await using site = await Site.create(flavor);
     const [a, b] = await site.run();
