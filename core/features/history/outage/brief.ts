@@ -43,7 +43,7 @@ function briefAction({ kind, cause, server, reason }: Phase, { group, from }: Ou
     return `${server} elected (${reason.votes.length} of ${reason.total} votes, epoch ${reason.epoch})`;
   }
   if (kind === "votes" && reason?.kind !== "resumed") return `${server} elected`;
-  if (kind !== "detection" || reason?.kind === "restart-expired") return undefined;
+  if (kind !== "detection" || reason?.kind === "restart-expired" || reason?.kind === "adopted") return undefined;
   if (reason?.kind === "peer-died") return `dead man's switch on ${former} stopped ${group}`;
   const silence = reason?.kind === "peer-silent" ? ` (no heartbeat for ${measured(reason.forMs)})` : "";
   return `${server} declared ${former} down${silence}`;

@@ -68,13 +68,20 @@ class Tracker {
   /** Address -> the latest time in which AWS did not say where it leads. */
   readonly #unanswered = new Map<string, { fromMs: number; untilMs: number }>();
   #ongoing: Interruption | undefined;
+  /** The adoption of a frozen group that lacked a resource. An operator may yet start that resource by hand. */
+  #incomplete: { placed: PlacedRecord; evidence: Evidence } | undefined;
+  #latest: PlacedRecord | undefined;
+  /** When the previous agent wrote its last record. */
+  #previousAgentMs: number | null = null;
   /** The latest record, if it was that of a failed check. The journal's line about it comes next. */
   #lastFailedCheck: Extract<HistoryRecord["event"], { type: "check-failed" }> | undefined;
 
   constructor(private readonly found: Interruption[]) {}
 
   read(placed: PlacedRecord): void {
-    const { event } = placed.record;
+    const { event, incarnation } = placed.record;
+    if (this.#latest && this.#latest.record.incarnation !== incarnation) this.#previousAgentMs = this.#latest.ms;
+    this.#latest = placed;
     if (event.type === "check-passed") this.#passed(event.monitor, placed);
     if (event.type === "reason") this.#readLine(event.reason, placed);
     this.#lastFailedCheck = event.type === "check-failed" ? event : undefined;
@@ -130,6 +137,10 @@ class Tracker {
         }
         return this.#end([`work ${reason.resource}`], placed);
       case "deactivating":
+        if (this.#incomplete && reason.why.kind === "not-whole") {
+          this.#begin("stop", this.#incomplete.placed, this.#incomplete.evidence);
+        }
+        this.#incomplete = undefined;
         return this.#begin("stop", placed);
       case "lease-lost":
         return this.#ongoing && void this.#causes.add("stop");
@@ -137,6 +148,14 @@ class Tracker {
       case "inherited":
       case "adopted":
         this.#suspicions.clear();
+        this.#incomplete = undefined;
+        if (reason.kind === "adopted" && reason.failure) {
+          const { epoch = 0 } = reason;
+          this.#incomplete = {
+            placed,
+            evidence: { epoch, passedMs: this.#previousAgentMs, failedMs: placed.ms, reason },
+          };
+        }
         return this.#end([...this.#causes], placed);
       case "online":
       case "online-without":

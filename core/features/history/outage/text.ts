@@ -186,6 +186,7 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
       if (reason?.kind === "address-reconciled") {
         return `${server} found that the address ${reason.resource} led to another server.`;
       }
+      if (reason?.kind === "adopted") return `The agent on ${server} started and found ${group} only partly running.`;
       if (reason?.kind === "peer-died") {
         return `The dead man's switch (a helper process) on ${former} stopped ${group} ` +
           "and notified the other servers.";
