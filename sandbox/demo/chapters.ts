@@ -56,7 +56,8 @@ export async function tell(story: Story): Promise<void> {
     async () => {
       if (server1.appRuns() || server1.addresses().length > 0) return undefined;
       const status = await server1.status();
-      return status ? story.latest(status, "lease-lost") : undefined;
+      // A monitor that has lost EC2 may stop the group before the lease expires.
+      return status ? story.latest(status, "lease-lost") ?? story.latest(status, "recovery") : undefined;
     },
   );
   await story.step(
