@@ -10,6 +10,7 @@ place_of() {
   case ${file%_test.ts} in
     sim/scenarios/*/*) echo gate-integration ;;
     unit/* | sim/scenarios/* | e2e/smoke/*) echo gate-quick ;;
+    e2e/releases/mixed_three) echo tests/e2e/releases ;;
     e2e/releases/*) echo gate-releases ;;
     integration/environment/*) echo tests/integration/environment ;;
 

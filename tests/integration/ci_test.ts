@@ -30,7 +30,7 @@ async function listed(script: string, cwd = ROOT) {
 
 Deno.test("ci: every test file runs in the gate or in the lab of its suite", async () => {
   const parts = [...read(".ci/run").matchAll(/ files (gate-[a-z]+) /g)].map(([, place]) => place);
-  const known = ["gate-quick", "gate-releases", ...parts, ...await listed(".ci/labs --list")];
+  const known = ["gate-quick", ...parts, ...await listed(".ci/labs --list")];
   const places = await placesOf(FILES);
   const isPlaced = (file, place) => known.includes(place) && (place.startsWith("gate-") || place === suiteOf(file));
   assert.deepEqual(FILES.filter((file, at) => !isPlaced(file, places[at])), [], "add these to .ci/places.sh");

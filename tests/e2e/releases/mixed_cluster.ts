@@ -19,14 +19,6 @@ const WAIT = ["--wait", "240"];
 
 /** The two versions, each with the `path` of its executable and its `version`. */
 let released, today;
-let built;
-
-Deno.test.beforeAll(async () => {
-  built = await buildExecutable();
-  today = { path: resolve(built.path), version: manifest.version };
-});
-
-Deno.test.afterAll(() => built?.remove());
 
 /** Returns the standard output of a command that has to succeed. */
 async function done(command) {
@@ -207,56 +199,64 @@ class MixedCluster {
   }
 }
 
-const KINDS = [["witness", "two servers and a witness"], ["three", "three servers"]];
-
-for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.map((kind) => [release, ...kind]))) {
-  Deno.test(`${release.name} beside today's version: ${title}`, async (t) => {
-    released = { path: await executableOf(release), version: release.name };
-    // The latest release has the same cluster version as today's code.
-    const canRise = release === FIRST;
-    await using cluster = await demoCluster(kind, { executable: released.path, times: STANDARD });
-    const mixed = new MixedCluster(cluster);
-    const [one, two, three] = cluster.machines;
-    // Each step needs the ones before it.
-    const step = async (name, work) => assert.ok(await t.step(name, work), name);
-    await step("the release creates the cluster", async () => {
-      await mixed.found();
-      // So each failover goes to the other version, and needs the vote of a server of the first one.
-      if (three) await mixed.drain(three);
-    });
-    await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
-    if (canRise) {
-      await step("the version does not rise beside the release", async () => {
-        const { status, text } = await two.baton("raise-version");
-        assert.equal(status, 1, text);
-        assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
-      });
-    }
-    await step("a failover to today's version", async () => {
-      await mixed.failOver(one, two);
-      await mixed.tells(one, two);
-    });
-    if (three) {
-      await step("the third server is upgraded", () => mixed.unnoticed(two, () => mixed.replace(three, today)));
-    }
-    await step("a failover to the release", () => mixed.failOver(two, one));
-    await step("each command line moves the group through the agent of the other version", async () => {
-      await mixed.move(released, two);
-      await mixed.move(today, one);
-      await mixed.tells(two, one);
-    });
-    await step("the active server is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
-    await step("its dead man's switch is armed again", () => mixed.failOver(one, two));
-    await step("downgrade: the active server under a freeze", () => mixed.replaceFrozen(two, released, one));
-    await step("downgrade: an active server without a freeze, and the rest", async () => {
-      await mixed.move(today, one);
-      await mixed.replace(one, released, () => mixed.serves(two));
-      if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
-    });
-    await step("the release fails over as before", () => mixed.failOver(two, one));
-    if (canRise && !three) {
-      await step("an operator raises the version, which rules out a downgrade", () => mixed.raise(one, two));
-    }
-    assert.equal(cluster.observer.overlaps, 0);
+/** Declares the tests for one kind of cluster, one for each of the two releases. */
+export function testMixedCluster(kind, title) {
+  let built;
+  Deno.test.beforeAll(async () => {
+    built = await buildExecutable();
+    today = { path: resolve(built.path), version: manifest.version };
   });
+  Deno.test.afterAll(() => built?.remove());
+
+  for (const release of [FIRST, LATEST]) {
+    Deno.test(`${release.name} beside today's version: ${title}`, async (t) => {
+      released = { path: await executableOf(release), version: release.name };
+      // The latest release has the same cluster version as today's code.
+      const canRise = release === FIRST;
+      await using cluster = await demoCluster(kind, { executable: released.path, times: STANDARD });
+      const mixed = new MixedCluster(cluster);
+      const [one, two, three] = cluster.machines;
+      // Each step needs the ones before it.
+      const step = async (name, work) => assert.ok(await t.step(name, work), name);
+      await step("the release creates the cluster", async () => {
+        await mixed.found();
+        // So each failover goes to the other version, and needs the vote of a server of the first one.
+        if (three) await mixed.drain(three);
+      });
+      await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
+      if (canRise) {
+        await step("the version does not rise beside the release", async () => {
+          const { status, text } = await two.baton("raise-version");
+          assert.equal(status, 1, text);
+          assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
+        });
+      }
+      await step("a failover to today's version", async () => {
+        await mixed.failOver(one, two);
+        await mixed.tells(one, two);
+      });
+      if (three) {
+        await step("the third server is upgraded", () => mixed.unnoticed(two, () => mixed.replace(three, today)));
+      }
+      await step("a failover to the release", () => mixed.failOver(two, one));
+      await step("each command line moves the group through the agent of the other version", async () => {
+        await mixed.move(released, two);
+        await mixed.move(today, one);
+        await mixed.tells(two, one);
+      });
+      await step("the active server is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
+      await step("its dead man's switch is armed again", () => mixed.failOver(one, two));
+      await step("downgrade: the active server under a freeze", () => mixed.replaceFrozen(two, released, one));
+      await step("downgrade: an active server without a freeze, and the rest", async () => {
+        await mixed.move(today, one);
+        await mixed.replace(one, released, () => mixed.serves(two));
+        if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
+      });
+      await step("the release fails over as before", () => mixed.failOver(two, one));
+      if (canRise && !three) {
+        await step("an operator raises the version, which rules out a downgrade", () => mixed.raise(one, two));
+      }
+      assert.equal(cluster.observer.overlaps, 0);
+    });
+  }
 }

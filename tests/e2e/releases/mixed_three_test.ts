@@ -1,0 +1,3 @@
+import { testMixedCluster } from "./mixed_cluster.ts";
+
+testMixedCluster("three", "three servers");

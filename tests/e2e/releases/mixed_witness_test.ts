@@ -1,0 +1,3 @@
+import { testMixedCluster } from "./mixed_cluster.ts";
+
+testMixedCluster("witness", "two servers and a witness");
