@@ -93,15 +93,15 @@ export class MirrorCluster implements AsyncDisposable {
     return this.guests.all;
   }
 
-  /** Installs everything, starts the agents, and creates the mirror. */
-  async install(): Promise<void> {
+  /** Installs everything, starts the agents, and creates the mirror. `executable` replaces the tested one. */
+  async install(executable?: string): Promise<void> {
     const { guests, servers } = this;
     await Promise.all(servers.map(async (guest) => {
       await guest.partition(0, 160);
       await guest.partition(1, 100);
       await guest.writeAll(serverFiles());
       await install(guests, guest, clusterFile(servers, this.vote, this.etcd));
-      await this.replaceExecutable(guest);
+      await this.replaceExecutable(guest, executable);
       await guest.run(`mkdir /data && systemd-tmpfiles --create disks.conf &&
         systemctl mask -q systemd-networkd-wait-online --no-reload`);
       await exposeAgent(guest);
@@ -172,10 +172,10 @@ export class MirrorCluster implements AsyncDisposable {
     return Math.round(phases.at(-1)!.toMs - phases[0]!.fromMs);
   }
 
-  /** Gives a server a new file of the same executable, which it shares with no other server. */
-  async replaceExecutable(guest: Guest): Promise<void> {
+  /** Gives a server a new file of an executable, by default the tested one, which it shares with no other server. */
+  async replaceExecutable(guest: Guest, executable = `${this.guests.directory}/baton-executable`): Promise<void> {
     const [copy, own] = [`baton-${crypto.randomUUID()}`, `/host/baton-${guest.name}`];
-    await this.guests.bring(`${this.guests.directory}/baton-executable`, copy);
+    await this.guests.bring(executable, copy);
     await guest.run(`mv /host/${copy} ${own} && ln -sf ${own} /usr/local/bin/baton`);
   }
 

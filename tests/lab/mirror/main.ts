@@ -2,6 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { buildExecutable } from "../../e2e/build/executable.ts";
+import { executableOf, LATEST } from "../../e2e/releases/releases.ts";
 import { ensureTools } from "../../kit/tools.ts";
 import { KERNEL_TOOLS } from "../../kit/guests/kernel.ts";
 import { kernelImage } from "../../kit/guests/kernel_image.ts";
@@ -9,6 +10,7 @@ import { inNamespace } from "../../kit/guests/namespace.ts";
 import { needRoot, refuse } from "../services/options.ts";
 import type { Vote } from "./cluster.ts";
 import { SINGLE_FAULTS } from "./faults.ts";
+import { UPGRADE_AND_BACK } from "./releases.ts";
 import { draw, FAULTS, play, type Result, type Turn } from "./trial.ts";
 
 /** The timeout of one fault, far longer than even a failing one takes. */
@@ -16,6 +18,7 @@ const TURN_MS = 10 * 60_000;
 
 const USAGE = `deno task suite tests/lab/mirror [--faults N] [--seed S] [--vote VOTE] ...
 deno task suite tests/lab/mirror --table | --only NAME,NAME [--vote VOTE] ...
+deno task suite tests/lab/mirror --upgrade [--vote VOTE]
 
 Breaks two servers with PostgreSQL on a mirror disk, under a client that
 remembers every confirmed row. Needs what tests/lab/kernel needs.
@@ -24,6 +27,7 @@ remembers every confirmed row. Needs what tests/lab/kernel needs.
   --seed S      another seed draws other faults; default 1
   --table       every fault once, also those that need an operator
   --only NAMES  these faults, in this order
+  --upgrade     upgrade from the latest release and back, with failovers
   --vote VOTE   the third vote: witness (default) or tie-breaker
   --save FILE   keep each result here, and go on from the results that are
                 already there
@@ -35,6 +39,7 @@ const options = taskOptions(USAGE, {
   seed: { type: "string", default: "1" },
   table: { type: "boolean", default: false },
   only: { type: "string" },
+  upgrade: { type: "boolean", default: false },
   vote: { type: "string", default: "witness" },
   save: { type: "string" },
   inside: { type: "boolean", default: false },
@@ -44,6 +49,10 @@ function wantedTurns(): Turn[] {
   const [count, seed] = [Number(options.faults), Number(options.seed)];
   if (![count, seed].every((number) => Number.isSafeInteger(number) && number > 0) || count > 1_000) {
     refuse("--faults is a whole number from 1 to 1000, and --seed one above 0");
+  }
+  if (options.upgrade) {
+    if (options.table || options.only || options.save) refuse("--upgrade excludes --table, --only and --save");
+    return UPGRADE_AND_BACK.map((fault) => ({ fault, afterMs: 0 }));
   }
   if (options.table && options.only !== undefined) refuse("--table and --only exclude each other");
   const names = options.table ? Object.keys(FAULTS) : options.only?.split(",");
@@ -77,7 +86,8 @@ function printFigures(results: readonly Result[]): void {
 
 async function runTrial(turns: readonly Turn[], vote: Vote): Promise<number> {
   const results = await savedResults(turns, vote);
-  for await (const result of play(turns.slice(results.length), vote)) {
+  const release = options.upgrade ? await executableOf(LATEST) : undefined;
+  for await (const result of play(turns.slice(results.length), vote, release)) {
     const { fault, outageMs, shutdowns, figure, failure } = result;
     const notes = [failure && `FAILED: ${failure}`, shutdowns > 0 && "a server shut down", figure].filter(Boolean);
     const number = String(results.push(result)).padStart(3);
@@ -99,6 +109,8 @@ async function main(): Promise<number> {
   needRoot();
   await ensureTools({ ...KERNEL_TOOLS, etcd: "etcd-server", psql: "postgresql-client", sfdisk: "fdisk" });
   await kernelImage();
+  // The lab's namespace reaches no registry.
+  if (options.upgrade) await executableOf(LATEST);
   const built = await buildExecutable();
   try {
     const args = ["run", "-A", "-q", fileURLToPath(import.meta.url), "--inside", ...Deno.args];

@@ -12,6 +12,7 @@ import { MirrorCluster, type Vote } from "./cluster.ts";
 import { DOUBLE_FAULTS, type MirrorFault, SINGLE_FAULTS } from "./faults.ts";
 import { auditOutsideWriter, startOutsideWriter } from "./outside_writer.ts";
 import { PAUSE_FAULTS } from "./pauses.ts";
+import { REPLACEMENTS } from "./releases.ts";
 import { REPAIRS } from "./repairs.ts";
 import { writeSpeed } from "./speed.ts";
 
@@ -52,12 +53,12 @@ export function draw(count: number, seed: number): Turn[] {
   });
 }
 
-/** Yields the result of each turn. Throws if no cluster comes up. */
-export async function* play(turns: readonly Turn[], vote: Vote): AsyncGenerator<Result> {
+/** Yields the result of each turn. Throws if no cluster comes up. `release` is an executable that creates it. */
+export async function* play(turns: readonly Turn[], vote: Vote, release?: string): AsyncGenerator<Result> {
   for (const left = [...turns]; left.length > 0;) {
     await using cluster = await MirrorCluster.start(vote);
     try {
-      await cluster.install();
+      await cluster.install(release);
       await cluster.recover();
     } catch (cause) {
       throw new Error(`the cluster does not come up\n${await cluster.evidence()}`, { cause });
@@ -65,6 +66,8 @@ export async function* play(turns: readonly Turn[], vote: Vote): AsyncGenerator<
     while (left.length > 0) {
       const result = await playOne(cluster, left.shift()!);
       yield result;
+      // The later turns of an upgrade need the earlier ones.
+      if (result.failure !== undefined && release !== undefined) return;
       if (result.failure !== undefined) break;
     }
   }
@@ -83,7 +86,7 @@ async function playOne(cluster: MirrorCluster, { fault, afterMs }: Turn): Promis
     const roles = await cluster.recover();
     await startOutsideWriter(roles.activeServer);
     await sleep(afterMs);
-    const figure = await FAULTS[fault]!({ cluster, ...roles }) ?? undefined;
+    const figure = await (FAULTS[fault] ?? REPLACEMENTS[fault]!)({ cluster, ...roles }) ?? undefined;
     const after = await cluster.recover();
     await client.audit(after.activeServer);
     await auditOutsideWriter(cluster, after.activeServer);
