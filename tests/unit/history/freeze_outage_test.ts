@@ -16,6 +16,11 @@ Deno.test("outage report: a resource that ended during a freeze was missing sinc
   assert.equal(phases.find(({ kind }) => kind === "detection")?.reason?.kind, "adopted");
 });
 
+Deno.test("outage report: another restart of the agent does not shorten that outage", () => {
+  const { outageMs } = storyAfter("run 60s", "leave server1", "run 2s", "start server1", "run 5s", "thaw db", "run 2s");
+  assert.ok(outageMs! >= 74_000, `${outageMs} ms`);
+});
+
 Deno.test("outage report: a later outage does not count from the freeze", () => {
   const { outageMs } = storyAfter("thaw db", "run 60s", "move db server2", "run 10s");
   assert.ok(outageMs! < 1_000, `${outageMs} ms`);

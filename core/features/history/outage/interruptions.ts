@@ -148,13 +148,10 @@ class Tracker {
       case "inherited":
       case "adopted":
         this.#suspicions.clear();
-        this.#incomplete = undefined;
-        if (reason.kind === "adopted" && reason.failure) {
-          const { epoch = 0 } = reason;
-          this.#incomplete = {
-            placed,
-            evidence: { epoch, passedMs: this.#previousAgentMs, failedMs: placed.ms, reason },
-          };
+        if (reason.kind !== "adopted" || !reason.failure) this.#incomplete = undefined;
+        else {
+          const evidence = { epoch: reason.epoch ?? 0, passedMs: this.#previousAgentMs, failedMs: placed.ms, reason };
+          this.#incomplete ??= { placed, evidence };
         }
         return this.#end([...this.#causes], placed);
       case "online":
