@@ -309,7 +309,6 @@ export class Agent {
       ...shared,
       view: () => engine.view(),
       onlineServer: (group) => engine.queries.online(group),
-      intent: (group) => engine.queries.intent(group),
     });
     this.#contexts.clusterFacts = (group) => peers.factsOf(group);
     const watchers: Watcher[] = [

@@ -53,6 +53,8 @@ export interface GroupPeer {
   wasActive: boolean;
   /** True if it can be expected to take the group after a failed start here. */
   isCandidate: boolean;
+  /** True if it is intact, but takes no group by itself: it is drained, or the group has `failover: manual`. */
+  isHeldBack: boolean;
   /** True if its own start of the group has just failed. */
   hasFailed: boolean;
 }

@@ -21,6 +21,7 @@
  * 3. **A switchover loses no acknowledged write.** The former primary is demoted before the group is released, so its
  *    offset is final and covers all that it has acknowledged. The target is promoted only if it has read that copy, and
  *    does not rank below it. Otherwise its start fails, and the group returns. `handover.ts` only makes success likely.
+ *    This holds for every later attempt too, as long as the former primary is intact, even if it is drained.
  * 4. **An empty replica replaces no data.** It is promoted only if every other Redis answers and is empty too, as in a
  *    new cluster. A data set that clients have emptied has a stamp or an offset, and counts as data. The exceptions are
  *    an operator's order, and a restarted primary that persists nothing while the silent servers are out of the cluster.
@@ -65,8 +66,8 @@ export type Decision =
   | { do: "refuse"; why: "unavailable" | "behind" | "empty" | "unverified"; server: string };
 
 export function decide(situation: Situation): Decision {
-  const { own, peers, reason, nowMs, waitedMs } = situation;
-  if (!isLoaded(own)) return withoutOwnData(situation);
+  const { own, reason, nowMs, waitedMs } = situation, peers = withFormerPrimary(situation);
+  if (!isLoaded(own)) return withoutOwnData({ ...situation, peers });
   const loaded = peers.flatMap(({ reading, ...peer }) => isLoaded(reading) ? [{ ...peer, state: reading }] : []);
   const unread = peers.filter(({ reading }) => !isLoaded(reading));
   const all = [own, ...loaded.map(({ state }) => state)];
@@ -91,6 +92,17 @@ export function decide(situation: Situation): Decision {
   if (awaited && nowMs - own.stampMs > RECENT_MS) return { do: "wait", server: awaited.name };
   if (isEmpty(own) && missing[0]) return { do: "refuse", why: "empty", server: missing[0].name };
   return { do: "promote", own, discards: newer[0]?.name };
+}
+
+/**
+ * Counts the former primary as a candidate if only a drain or `failover: manual` holds it back. The newest stamp names
+ * it, also for an agent that has not seen it serve.
+ */
+function withFormerPrimary({ own, peers }: Situation): Situation["peers"] {
+  const [newest] = [own, ...peers.map(({ reading }) => reading)].filter(isLoaded).sort((a, b) => b.stampMs - a.stampMs);
+  return peers.map((peer) =>
+    peer.isHeldBack && peer.name === newest?.writer ? { ...peer, isCandidate: true, wasActive: true } : peer
+  );
 }
 
 /** Waits for the local Redis, unless another server can serve the same data at once. */

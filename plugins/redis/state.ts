@@ -1,7 +1,7 @@
 /**
- * Reads the state of a Redis, and reads and writes the *stamp*: a key with the time at which the data was last current.
- * Redis forgets its replication offset when it restarts from an append-only file, so only a value inside the data can
- * show how new that data is.
+ * Reads the state of a Redis, and reads and writes the *stamp*: a key with the time at which the data was last current,
+ * and the server that was then the primary. Redis forgets its replication offset when it restarts from an append-only
+ * file, so only a value inside the data can show how new that data is.
  *
  * @module
  */
@@ -40,6 +40,8 @@ export interface Info {
 export interface State extends Info {
   /** In milliseconds since the Unix epoch; 0 if there is none, or if it can't be read. */
   stampMs: number;
+  /** The server that wrote the stamp. */
+  writer?: string | undefined;
 }
 
 export async function readInfo(send: Send): Promise<Info> {
@@ -74,14 +76,15 @@ export async function readState(send: Send): Promise<State> {
   if (info.isLoading) return { ...info, stampMs: 0 };
   await selectStampDatabase(send);
   const stamp = await send("GET", STAMP_KEY).catch(ignoreRefusal);
-  return { ...info, stampMs: /^\d{1,15}$/.test(stamp ?? "") ? Number(stamp) : 0 };
+  const [, ms = 0, writer] = /^(\d{1,15})(?: (.+))?$/.exec(stamp ?? "") ?? [];
+  return { ...info, stampMs: Number(ms), writer };
 }
 
 /** Writes and returns a stamp that is later than `afterMs`, even if the clock is behind. */
-export async function writeStamp(send: Send, afterMs: number): Promise<number> {
+export async function writeStamp(send: Send, writer: string, afterMs: number): Promise<number> {
   const stampMs = Math.max(Date.now(), afterMs + 1);
   await selectStampDatabase(send);
-  await send("SET", STAMP_KEY, String(stampMs));
+  await send("SET", STAMP_KEY, `${stampMs} ${writer}`);
   return stampMs;
 }
 

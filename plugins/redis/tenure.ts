@@ -10,9 +10,9 @@ const IDLE_STAMP_INTERVAL_MS = 5_000;
 
 const TENURES = new ClientCache<Tenure>();
 
-export function tenureOf({ memory, remembered, options: { host, port } }: PluginContext<LoginOptions>): Tenure {
+export function tenureOf({ memory, remembered, server, options: { host, port } }: PluginContext<LoginOptions>): Tenure {
   const key = `redis ${host} ${port}`;
-  return TENURES.of(memory, key, () => new Tenure(key, remembered));
+  return TENURES.of(memory, key, () => new Tenure(key, server, remembered));
 }
 
 export class Tenure {
@@ -21,7 +21,11 @@ export class Tenure {
   #stamped = { changes: -1, atMs: -Infinity };
   #runId: string | undefined;
 
-  constructor(private readonly key: string, private readonly remembered: RememberedLists | undefined) {
+  constructor(
+    private readonly key: string,
+    private readonly server: string,
+    private readonly remembered: RememberedLists | undefined,
+  ) {
     this.#runId = remembered?.get(key)[0];
   }
 
@@ -41,7 +45,7 @@ export class Tenure {
   }
 
   async stamp(send: Send, { changes, stampMs }: State, afterMs = 0): Promise<void> {
-    this.stampMs = await writeStamp(send, Math.max(stampMs, this.stampMs, afterMs));
+    this.stampMs = await writeStamp(send, this.server, Math.max(stampMs, this.stampMs, afterMs));
     this.#stamped = { changes: changes + 1, atMs: performance.now() };
   }
 }

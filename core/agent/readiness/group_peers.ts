@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { Intent } from "../../cluster/protocol/message.ts";
 import type { Condition } from "../../cluster/reasons/why.ts";
 import type { GroupView, ServerView } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -24,7 +23,6 @@ export interface GroupPeersParts {
   server: string;
   config(): Pick<ClusterConfig, "servers" | "stateDir">;
   onlineServer(group: string): string | undefined;
-  intent(group: string): Pick<Intent, "by"> | undefined;
   view(): { groups: readonly GroupView[]; servers: readonly ServerView[] };
 }
 
@@ -39,23 +37,23 @@ export class GroupPeers implements Watcher {
   }
 
   factsOf(group: string): ClusterFacts {
-    const { server: me, config, view, onlineServer, intent } = this.parts;
+    const { server: me, config, view, onlineServer } = this.parts;
     const active = onlineServer(group), last = active ?? this.#lastActive.get(group);
     this.#lastActive.set(group, last);
-    // An agent that has not seen the group online still learns from a drain where it ran.
-    const by = intent(group)?.by,
-      source = last ?? (typeof by === "object" && by.kind === "drain" ? by.server : undefined);
     const { servers, groups } = view();
     const hostOf = (server: string): string => named(config().servers, server)!.interconnect[0]!.host;
     const others = named(groups, group)?.servers.filter(({ name }) => name !== me) ?? [];
     const peers = others.map(({ name, ready, why }) => {
       const server = named(servers, name), wasActive = name === (last ?? name);
+      const isOnline = server?.status === "online", hasFailed = why?.kind === "cools-down";
+      const needsOperator = Boolean(server?.drained || named(groups, group)?.byHand);
+      const isHeldBack = isOnline && needsOperator &&
+        !server.obstacles?.some((one) => one.kind === "start" && one.group === group);
       // A server that takes over nothing by itself counts only as the intact source of a planned move.
-      const isWilling = server?.drained || named(groups, group)?.byHand
-        ? name === source && !server?.obstacles?.some((one) => one.kind === "start" && one.group === group)
-        : ready || PASSING.includes(why?.kind);
-      const isCandidate = isWilling && server?.status === "online", hasFailed = why?.kind === "cools-down";
-      return { name, host: hostOf(name), isActive: name === active, wasActive, isCandidate, hasFailed };
+      const isCandidate = needsOperator
+        ? isHeldBack && name === last
+        : isOnline && (ready || PASSING.includes(why?.kind));
+      return { name, host: hostOf(name), isActive: name === active, wasActive, isCandidate, isHeldBack, hasFailed };
     });
     return { host: hostOf(me), stateDir: config().stateDir, peers };
   }

@@ -120,6 +120,7 @@ for (const flavor of FLAVORS) {
     await a.cli("set", "latest", "1");
     await a.baton("drain", a.name, "--force", "--wait", "1");
     await site.until("a has stopped", async () => !await a.isPrimary());
+    await a.baton("start", "main", "--wait", "1");
     b.startAgent();
     await site.until("b has tried twice", async () => {
       assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);

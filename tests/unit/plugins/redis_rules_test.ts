@@ -12,6 +12,7 @@ const EMPTY = copy({ history: "e", offset: 0, hasKeys: false, stampMs: 0 }), LOA
 const UNSTAMPED = { ...EMPTY, hasKeys: true }, DIVERGED = copy({ history: "d", offset: 999, stampMs: NOW_MS - 1 });
 const DOWN = new Fault(5, "", { symptom: "connection-refused" }), SILENT = new Fault(6, "", { symptom: "silent" });
 const GONE = { isCandidate: false }, MOVE = { reason: "move" } as const, RECOVER = { reason: "recover" } as const;
+const DRAINED = { isCandidate: false, isHeldBack: true, wasActive: false };
 
 type Facts = Partial<Situation & Situation["peers"][number]>;
 
@@ -36,6 +37,12 @@ Deno.test("redis: the decision for each pair of copies", () => {
     [CURRENT, SILENT, "unverified"],
     [CURRENT, SILENT, "promote", { hasFailed: true }],
     [BEHIND, CURRENT, "promote", GONE],
+    [copy({ offset: 90, writer: "b" }), copy({ writer: "b" }), "behind", DRAINED],
+    [copy({ offset: 90, writer: "b" }), copy({ writer: "b" }), "promote", GONE],
+    [copy({ offset: 90, writer: "c" }), copy({ writer: "c" }), "promote", DRAINED],
+    [copy({ offset: 90, writer: "c", stampMs: NOW_MS - 1 }), copy({ writer: "b" }), "behind", DRAINED],
+    [copy({ writer: "b" }), SILENT, "unverified", DRAINED],
+    [copy({ writer: "c" }), SILENT, "promote", DRAINED],
     [OLD, CURRENT, "behind", GONE],
     [OLD, SILENT, "promote", GONE],
     [OLD, LOADING, "wait"],
