@@ -132,9 +132,14 @@ async function adjust(context: Context, before: MirrorState | undefined): Promis
   const command: [string, ...string[]] = ["drbdadm", "adjust", name];
   const result = await exec(command);
   const state = await readState(context);
-  if (state === undefined || !isComplete(context, state) || await pendingChanges() !== "") {
-    throw commandFault(command, result, state);
+  if (state === undefined || !isComplete(context, state)) throw commandFault(command, result, state);
+  let left = await pendingChanges();
+  // At each handshake, DRBD 8 adopts the peer's resynchronization rate, which may differ from the file's.
+  if (/^\S*drbdsetup\S* disk-options /m.test(left)) {
+    await exec(["drbdadm", "disk-options", name]);
+    left = await pendingChanges();
   }
+  if (left !== "") throw commandFault(command, result, state);
   log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
   return true;
 }

@@ -30,6 +30,16 @@ Deno.test("drbd: suspended writes are never resumed during a handshake", async (
   assert.deepEqual(server.commands, ["drbdadm disconnect --force md"]);
 });
 
+Deno.test("drbd: disk options that the peer's handshake has overwritten are applied again", async () => {
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary" });
+  let pending = "drbdsetup-84 disk-options 0 --set-defaults --c-max-rate=100M\n";
+  server.handlers["drbdadm --dry-run adjust md"] = () => ({ stdout: pending });
+  await assert.rejects(bringUp(server.context()), { symptom: "command-failed" });
+  server.handlers["drbdadm disk-options md"] = () => void (pending = "");
+  await bringUp(server.context());
+});
+
 Deno.test("drbd: a changed option reaches the kernel while the mirror runs, and is tried until it does", async () => {
   const server = new FakeMirrorServer();
   server.setState({ role: "Primary", protocol: "A" });
