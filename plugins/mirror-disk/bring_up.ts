@@ -135,8 +135,8 @@ async function adjust(context: Context, before: MirrorState | undefined): Promis
   if (state === undefined || !isComplete(context, state)) throw commandFault(command, result, state);
   let left = await pendingChanges();
   // At each handshake, DRBD 8 adopts the peer's resynchronization rate, which may differ from the file's.
-  if (/^\S*drbdsetup\S* disk-options /m.test(left)) {
-    await exec(["drbdadm", "disk-options", name]);
+  if (left.split("\n").every((step) => /^\S*drbdsetup\S* disk-options /.test(step))) {
+    await exec(command);
     left = await pendingChanges();
   }
   if (left !== "") throw commandFault(command, result, state);

@@ -36,7 +36,8 @@ Deno.test("drbd: disk options that the peer's handshake has overwritten are appl
   let pending = "drbdsetup-84 disk-options 0 --set-defaults --c-max-rate=100M\n";
   server.handlers["drbdadm --dry-run adjust md"] = () => ({ stdout: pending });
   await assert.rejects(bringUp(server.context()), { symptom: "command-failed" });
-  server.handlers["drbdadm disk-options md"] = () => void (pending = "");
+  server.commands.length = 0;
+  server.handlers["drbdadm adjust md"] = () => void (server.commands.length === 2 && (pending = ""));
   await bringUp(server.context());
 });
 
