@@ -55,9 +55,10 @@ export async function tell(story: Story): Promise<void> {
     () => cluster.isolate(server1),
     async () => {
       if (server1.appRuns() || server1.addresses().length > 0) return undefined;
-      const status = await server1.status();
+      const reasons = (await server1.status())?.reasons ?? [];
+      const sinceStart = reasons.slice(reasons.findLastIndex(({ code }) => code === "online") + 1);
       // A monitor that has lost EC2 may stop the group before the lease expires.
-      return status ? story.latest(status, "lease-lost") ?? story.latest(status, "recovery") : undefined;
+      return sinceStart.find(({ code }) => code === "lease-lost" || code === "recovery")?.text;
     },
   );
   await story.step(
