@@ -96,7 +96,8 @@ export function decide(situation: Situation): Decision {
 
 /**
  * Counts the former primary as a candidate if only a drain or `failover: manual` holds it back. The newest stamp names
- * it, also for an agent that has not seen it serve.
+ * it for an agent that has not seen it serve. The stamp can't replace that sighting (`wasActive`): a lagging copy may
+ * have an earlier primary's stamp, and a Redis that is out of memory accepts none.
  */
 function withFormerPrimary({ own, peers }: Situation): Situation["peers"] {
   const [newest] = [own, ...peers.map(({ reading }) => reading)].filter(isLoaded).sort((a, b) => b.stampMs - a.stampMs);
