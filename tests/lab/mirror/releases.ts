@@ -6,8 +6,13 @@
 import assert from "node:assert/strict";
 import manifest from "../../../deno.json" with { type: "json" };
 import { executableOf, LATEST } from "../../e2e/releases/releases.ts";
+import { nowMs } from "../../kit/commands.ts";
+import { longestMs } from "../../kit/intervals.ts";
 import { queryAgent } from "../services/agent.ts";
 import type { MirrorFault } from "./faults.ts";
+
+/** Generous for a slow kernel, but shorter than a pause that only a failover's timers would end. */
+const MAX_WAIT_MS = 5_000;
 
 /** Returns the step that gives a server the tested executable or the release. The database and DRBD must not notice. */
 function replacement(role: "activeServer" | "standby", to: "tested" | "release"): MirrorFault {
@@ -15,12 +20,15 @@ function replacement(role: "activeServer" | "standby", to: "tested" | "release")
     const { cluster, activeServer } = scene, guest = scene[role];
     const lasting = () => activeServer.run("systemctl show --value -p InvocationID db; dmesg | grep -c ' conn( '");
     const version = async () => (await queryAgent<{ version: string }>(guest, "status")).version;
-    const [before, from] = [await lasting(), await version()];
+    assert.notEqual(LATEST.name, manifest.version, "the two executables can't be told apart");
+    const [before, from, fromMs] = [await lasting(), await version(), nowMs()];
     await cluster.replaceExecutable(guest, to === "release" ? await executableOf(LATEST) : undefined);
     await cluster.baton(guest, "restart");
     await cluster.serves(activeServer);
     await cluster.recover();
     assert.equal(await lasting(), before, "the database was started again, or the mirror was disconnected");
+    const waitedMs = longestMs(cluster.client.outages(fromMs));
+    assert.ok(waitedMs < MAX_WAIT_MS, `the client waited for ${Math.round(waitedMs)} ms`);
     const versions = [LATEST.name, manifest.version];
     assert.deepEqual([from, await version()], to === "tested" ? versions : versions.toReversed());
   };
@@ -43,6 +51,8 @@ export const UPGRADE_AND_BACK: readonly string[] = [
   "carrier-is-downgraded",
   "carrier-loses-power",
   "carrier-loses-power",
+  "carrier-is-cut-off",
+  "carrier-is-cut-off",
   "standby-is-downgraded",
   "carrier-loses-power",
 ];
