@@ -55,6 +55,8 @@ export interface GroupPeer {
   isCandidate: boolean;
   /** True if it is intact, but takes no group by itself: it is drained, or the group has `failover: manual`. */
   isHeldBack: boolean;
+  /** True if it is drained, whether or not it is online. */
+  isDrained: boolean;
   /** True if its own start of the group has just failed. */
   hasFailed: boolean;
 }

@@ -21,13 +21,14 @@
  * 3. **A switchover loses no acknowledged write.** The former primary is demoted before the group is released, so its
  *    offset is final and covers all that it has acknowledged. The target is promoted only if it has read that copy, and
  *    does not rank below it. Otherwise its start fails, and the group returns. `handover.ts` only makes success likely.
- *    This holds for every later attempt too, as long as the former primary is intact, even if it is drained.
+ *    This holds for every later attempt too, as long as the former primary is intact, even if it is drained. A drained
+ *    server is often stopped next, so a copy that has ranked below it remembers that (`Lag`) until the drain ends.
  * 4. **An empty replica replaces no data.** It is promoted only if every other Redis answers and is empty too, as in a
  *    new cluster. A data set that clients have emptied has a stamp or an offset, and counts as data. The exceptions are
  *    an operator's order, and a restarted primary that persists nothing while the silent servers are out of the cluster.
  * 5. **Some server is promoted.** By 2, the newest reachable copy yields to none, and after a failed start the engine
  *    tries the other servers. If that copy's server can't run the group, the others proceed unless they would discard
- *    more than the latest writes, which is left to an operator.
+ *    more than the latest writes. That, like the end of a drain, is left to an operator.
  *
  * @module
  */
@@ -43,12 +44,18 @@ const START_WAIT_MS = 10_000;
 /** The state of a Redis, or why it can't be read. */
 export type Reading = State | Fault;
 
+/** The position at which the local copy ranked below that of `server`, which only an operator held back. */
+export interface Lag extends Pick<State, "stampMs" | "offset"> {
+  server: string;
+}
+
 export interface Situation {
   reason: ActivationReason;
   own: Reading;
   peers: readonly (GroupPeer & { reading: Reading })[];
   /** The latest stamp that this agent has written; 0 if there is none. */
   writtenMs: number;
+  lag?: Lag | undefined;
   /** True if the local Redis is configured to persist nothing. */
   isVolatile: boolean;
   isForced: boolean;
@@ -63,7 +70,8 @@ export type Decision =
   /** `server` is absent for the local Redis. */
   | { do: "wait"; server?: string }
   | { do: "fail"; fault: Fault }
-  | { do: "refuse"; why: "unavailable" | "behind" | "empty" | "unverified"; server: string };
+  /** `lag`: what later attempts must know. */
+  | { do: "refuse"; why: "unavailable" | "behind" | "empty" | "unverified"; server: string; lag?: Lag };
 
 export function decide(situation: Situation): Decision {
   const { own, reason, nowMs, waitedMs } = situation, peers = withFormerPrimary(situation);
@@ -77,7 +85,12 @@ export function decide(situation: Situation): Decision {
   const better = newer.find(({ state, isCandidate }) =>
     isCandidate || reason === "move" || isEmpty(own) || stampOf(state, all) - stampOf(own, all) > RECENT_MS
   );
-  if (better) return { do: "refuse", why: isEmpty(own) ? "empty" : "behind", server: better.name };
+  if (better) {
+    const { name: server, isHeldBack } = better, lag = { server, stampMs: own.stampMs, offset: own.offset };
+    return { do: "refuse", why: isEmpty(own) ? "empty" : "behind", server, ...isHeldBack && { lag } };
+  }
+  const ahead = [...newer, ...unread].find(({ name, isDrained }) => isDrained && stillLags(own, name, situation.lag));
+  if (ahead) return { do: "refuse", why: "behind", server: ahead.name };
   // A failed switchover reaches a third server as a failover, while the former primary is intact.
   const source = unread.find(({ wasActive, isCandidate, hasFailed, reading }) =>
     wasActive && isCandidate && (reason === "move" || (reason === "failover" && !hasFailed && isCutOff(reading)))
@@ -104,6 +117,11 @@ function withFormerPrimary({ own, peers }: Situation): Situation["peers"] {
   return peers.map((peer) =>
     peer.isHeldBack && peer.name === newest?.writer ? { ...peer, isCandidate: true, wasActive: true } : peer
   );
+}
+
+/** Returns whether the local copy has received nothing since it ranked below that of `server`. */
+function stillLags({ stampMs, offset }: State, server: string, lag: Lag | undefined): boolean {
+  return lag?.server === server && stampMs <= lag.stampMs && offset <= lag.offset;
 }
 
 /** Waits for the local Redis, unless another server can serve the same data at once. */

@@ -27,7 +27,10 @@ export async function promote(context: Context): Promise<void> {
     const situation = await survey(context, performance.now() - startedMs);
     const decision = decide(situation);
     if (decision.do === "fail") throw decision.fault;
-    if (decision.do === "refuse") throw refusal(context, decision, situation);
+    if (decision.do === "refuse") {
+      if (decision.lag) tenureOf(context).lag = decision.lag;
+      throw refusal(context, decision, situation);
+    }
     if (decision.do === "wait") {
       const message = `waiting for Redis on ${decision.server ?? context.server} to start and load its data`;
       if (logged !== message) log.info(logged = message);
@@ -50,8 +53,8 @@ async function survey(context: Context, waitedMs: number): Promise<Situation> {
   const own = await read();
   const isVolatile = !(own instanceof Fault) && isEmpty(own) &&
     await clientOf(context).use(signal, persistsNothing).catch(asFault) === true;
-  const [writtenMs, isForced] = [tenureOf(context).stampMs, await hasForceOrder(context)];
-  return { reason, own, peers, writtenMs, isVolatile, isForced, nowMs: Date.now(), waitedMs };
+  const { stampMs: writtenMs, lag } = tenureOf(context), isForced = await hasForceOrder(context);
+  return { reason, own, peers, writtenMs, lag, isVolatile, isForced, nowMs: Date.now(), waitedMs };
 }
 
 async function persistsNothing(send: Send): Promise<boolean> {
@@ -78,6 +81,7 @@ async function takeOver(context: Context, judged: State, { peers, isForced }: Si
     return true;
   });
   if (!isPromoted) return false;
+  if (tenure.lag) tenure.lag = undefined;
   if (isForced) await until(Deno.remove(forceFile(context)!), signal);
   // An interrupted handover leaves replicas attached to the former primary.
   const misdirected = others.filter(({ isPrimary, source }) => !isPrimary && source !== options.replicaOf);

@@ -1,7 +1,8 @@
-/** This agent's record of the local Redis as a primary, shared by the resource and its monitor. */
+/** This agent's record of the local Redis's promotions, shared by the resource and its monitor. */
 import type { PluginContext, RememberedLists } from "../../core/plugin/contract.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
 import type { Send } from "./client.ts";
+import type { Lag } from "./data_rules.ts";
 import type { LoginOptions } from "./options.ts";
 import { type State, writeStamp } from "./state.ts";
 
@@ -37,6 +38,16 @@ export class Tenure {
   set runId(runId: string | undefined) {
     this.#runId = runId;
     this.remembered?.set(this.key, runId === undefined ? [] : [runId]);
+  }
+
+  /** Why the latest promotion was refused, if a later one must know. It survives a restart of the agent. */
+  get lag(): Lag | undefined {
+    const [server, stampMs, offset] = this.remembered?.get(`${this.key} lag`) ?? [];
+    return server === undefined ? undefined : { server, stampMs: Number(stampMs), offset: Number(offset) };
+  }
+
+  set lag(lag: Lag | undefined) {
+    this.remembered?.set(`${this.key} lag`, lag ? [lag.server, `${lag.stampMs}`, `${lag.offset}`] : []);
   }
 
   isStampDue({ changes, stampMs }: State): boolean {

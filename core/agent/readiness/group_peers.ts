@@ -46,14 +46,16 @@ export class GroupPeers implements Watcher {
     const peers = others.map(({ name, ready, why }) => {
       const server = named(servers, name), wasActive = name === (last ?? name);
       const isOnline = server?.status === "online", hasFailed = why?.kind === "cools-down";
-      const needsOperator = Boolean(server?.drained || named(groups, group)?.byHand);
+      const isDrained = server?.drained !== undefined;
+      const needsOperator = isDrained || Boolean(named(groups, group)?.byHand);
       const isHeldBack = isOnline && needsOperator &&
         !server.obstacles?.some((one) => one.kind === "start" && one.group === group);
       // A server that takes over nothing by itself counts only as the intact source of a planned move.
       const isCandidate = needsOperator
         ? isHeldBack && name === last
         : isOnline && (ready || PASSING.includes(why?.kind));
-      return { name, host: hostOf(name), isActive: name === active, wasActive, isCandidate, isHeldBack, hasFailed };
+      const isActive = name === active;
+      return { name, host: hostOf(name), isActive, wasActive, isCandidate, isHeldBack, isDrained, hasFailed };
     });
     return { host: hostOf(me), stateDir: config().stateDir, peers };
   }

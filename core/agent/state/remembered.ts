@@ -1,6 +1,7 @@
 /**
  * A small persistent store of string lists, which the agent and the built-in plugins need after a restart. Writes
- * happen in the background. A lost file costs only a missed warning, or one slower recovery.
+ * happen in the background. A lost file costs only a missed warning, one slower recovery, or a lagging Redis's
+ * memory of a drained server that is ahead.
  *
  * @module
  */

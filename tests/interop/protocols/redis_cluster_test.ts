@@ -96,20 +96,29 @@ for (const flavor of FLAVORS) {
     assert.ok(!a.machine.log().includes("Stopped the resource"), a.machine.log());
   });
 
-  Deno.test(`${flavor}: a forced drain to a standby that is behind waits until it is ended`, async () => {
-    await using site = await Site.create(flavor);
-    const [a, b] = await site.run();
-    await b.cutOff();
-    await a.cli("set", "latest", "1");
-    await a.baton("drain", a.name, "--force", "--wait", "1");
-    await site.until("b has tried again", async () => {
-      assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);
-      return b.machine.log().split("Released main").length > 2;
+  for (const stopped of ["nothing", "Redis", "the agent"]) {
+    Deno.test(`${flavor}: a standby that is behind waits out a forced drain, with ${stopped} stopped`, async () => {
+      await using site = await Site.create(flavor);
+      const [a, b] = await site.run();
+      const hasRefused = (times: number) =>
+        site.until(`b has refused ${times} times`, async () => {
+          assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);
+          return b.machine.log().split("Released main").length > times;
+        });
+      await b.cutOff();
+      await a.cli("set", "latest", "1");
+      await a.baton("drain", a.name, "--force", "--wait", "1");
+      await hasRefused(1);
+      if (stopped === "Redis") await a.kill();
+      if (stopped === "the agent") await a.machine.stop();
+      await hasRefused(2);
+      if (stopped === "Redis") await a.start();
+      if (stopped === "the agent") a.startAgent();
+      await site.until("the drain is ended", async () => (await a.baton("undrain", a.name)).success);
+      await site.serves(a);
+      assert.equal(await a.cli("get", "latest"), "1");
     });
-    assert.ok((await a.baton("undrain", a.name)).success);
-    await site.serves(a);
-    assert.equal(await a.cli("get", "latest"), "1");
-  });
+  }
 
   Deno.test(`${flavor}: a standby that is behind and joins after a forced drain waits too`, async () => {
     await using site = await Site.create(flavor, "abc");

@@ -13,6 +13,7 @@ const UNSTAMPED = { ...EMPTY, hasKeys: true }, DIVERGED = copy({ history: "d", o
 const DOWN = new Fault(5, "", { symptom: "connection-refused" }), SILENT = new Fault(6, "", { symptom: "silent" });
 const GONE = { isCandidate: false }, MOVE = { reason: "move" } as const, RECOVER = { reason: "recover" } as const;
 const DRAINED = { isCandidate: false, isHeldBack: true, wasActive: false };
+const LAGGED = { ...GONE, isDrained: true, lag: { server: "b", stampMs: NOW_MS, offset: 90 } };
 
 type Facts = Partial<Situation & Situation["peers"][number]>;
 
@@ -43,6 +44,16 @@ Deno.test("redis: the decision for each pair of copies", () => {
     [copy({ offset: 90, writer: "c", stampMs: NOW_MS - 1 }), copy({ writer: "b" }), "behind", DRAINED],
     [copy({ writer: "b" }), SILENT, "unverified", DRAINED],
     [copy({ writer: "c" }), SILENT, "promote", DRAINED],
+    [BEHIND, DOWN, "behind", LAGGED],
+    [BEHIND, LOADING, "behind", LAGGED],
+    [BEHIND, CURRENT, "behind", LAGGED],
+    [RESTARTED, SILENT, "behind", LAGGED],
+    [BEHIND, EMPTY, "promote", LAGGED],
+    [BEHIND, DOWN, "promote", { ...LAGGED, isDrained: false }],
+    [BEHIND, DOWN, "promote", { ...LAGGED, name: "c" }],
+    [BEHIND, DOWN, "promote", { ...LAGGED, isForced: true }],
+    [CURRENT, DOWN, "promote", LAGGED],
+    [copy({ offset: 0, stampMs: NOW_MS + 1 }), DOWN, "promote", LAGGED],
     [OLD, CURRENT, "behind", GONE],
     [OLD, SILENT, "promote", GONE],
     [OLD, LOADING, "wait"],
