@@ -25,6 +25,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     reason: "A unit that is tied to the service must not act once its group may run elsewhere.",
     covers({ harm }, plan) {
       const [group, role, kind] = harm.split(" ");
+      // The worker of a listed shape is part of its service: the rule `overlap` demands that it ends.
+      if (role === "worker") return kind === "ended";
       const neighbor = neighborOf(plan, group!, role!);
       return neighbor !== undefined && neighbor.isTied && (!neighbor.isPulled || kind === "ended");
     },
