@@ -28,10 +28,12 @@ const kinds = (found) => found.map(({ harm }) => harm.split(" ").at(-1)).join(" 
 const worse = (step, tested, control = impact(), shape = DEPENDENT) =>
   kinds(differences(planOf(step, shape), tested, control));
 
-Deno.test("comparison: a worker may end when its group is released, but only then, and must return", () => {
+Deno.test("comparison: a worker may end only where the control left it in an overlap, and must return", () => {
   const shape = "unneeded-required";
-  const found = (step, harm) => worse(step, impact([harm], 0, shape), impact([], 0, shape), shape);
+  const found = (step, harm, control = { overlaps: true }) =>
+    worse(step, impact([harm], 0, shape), { ...impact([], 0, shape), ...control }, shape);
   assert.equal(found("partition n1", "worker ended"), "");
+  assert.equal(found("partition n1", "worker ended", {}), "ended");
   assert.equal(found("partition n1", "worker down"), "down");
   assert.equal(found("long-outage", "worker ended"), "ended");
 });

@@ -23,10 +23,10 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     events: RELEASING,
     reason: "A unit that is tied to the service must not act once its group may run elsewhere.",
-    covers({ harm }, plan) {
+    covers({ harm }, plan, control) {
       const [group, role, kind] = harm.split(" ");
-      // The worker of a listed shape is part of its service: the rule `overlap` demands that it ends.
-      if (role === "worker") return kind === "ended";
+      // The worker of a listed shape is part of its service: a control that spared it broke the rule `overlap`.
+      if (role === "worker") return kind === "ended" && control.overlaps === true;
       const neighbor = neighborOf(plan, group!, role!);
       return neighbor !== undefined && neighbor.isTied && (!neighbor.isPulled || kind === "ended");
     },
