@@ -96,7 +96,7 @@ for (const flavor of FLAVORS) {
     assert.ok(!a.machine.log().includes("Stopped the resource"), a.machine.log());
   });
 
-  for (const stopped of ["nothing", "Redis", "the agent"]) {
+  for (const stopped of ["nothing", "Redis", "the agent", "Redis and the standby's agent"]) {
     Deno.test(`${flavor}: a standby that is behind waits out a forced drain, with ${stopped} stopped`, async () => {
       await using site = await Site.create(flavor);
       const [a, b] = await site.run();
@@ -109,10 +109,14 @@ for (const flavor of FLAVORS) {
       await a.cli("set", "latest", "1");
       await a.baton("drain", a.name, "--force", "--wait", "1");
       await hasRefused(1);
-      if (stopped === "Redis") await a.kill();
+      if (stopped.startsWith("Redis")) await a.kill();
       if (stopped === "the agent") await a.machine.stop();
+      if (stopped.includes("standby")) {
+        await b.machine.stop();
+        b.startAgent();
+      }
       await hasRefused(2);
-      if (stopped === "Redis") await a.start();
+      if (stopped.startsWith("Redis")) await a.start();
       if (stopped === "the agent") a.startAgent();
       await site.until("the drain is ended", async () => (await a.baton("undrain", a.name)).success);
       await site.serves(a);
