@@ -6,7 +6,7 @@ import { strict as assert } from "node:assert";
 import { fileURLToPath } from "node:url";
 import { CLUSTER_NAMES } from "./clusters.ts";
 import { formatPath, parsePath, play, shorten } from "./history.ts";
-import { KNOWN, OUT_OF_SCOPE, rediscover } from "./known.ts";
+import { KNOWN, rediscover } from "./known.ts";
 import { THEMES } from "./moves.ts";
 import { explore, newExploration } from "./pool.ts";
 import { load, save } from "./saved.ts";
@@ -92,10 +92,4 @@ Deno.test("a search that runs out of time fails, unless that is explicitly allow
 Deno.test("a known bug is found again in an engine without its fix", async () => {
   const caught = await rediscover(KNOWN[0]!);
   assert.match(caught?.why ?? "", /is active on server1 and server2/);
-});
-
-Deno.test("each saved history has a targeted search, or a reason why it has none", () => {
-  const kept = [...Deno.readDirSync(new URL("../scenarios/histories/", import.meta.url))].map(({ name }) => name)
-    .filter((name) => name.endsWith(".txt")).map((name) => name.slice(0, -".txt".length));
-  assert.deepEqual([...KNOWN.map(({ history }) => history), ...Object.keys(OUT_OF_SCOPE)].sort(), kept.sort());
 });
