@@ -22,7 +22,8 @@
  *    offset is final and covers all that it has acknowledged. The target is promoted only if it has read that copy, and
  *    does not rank below it. Otherwise its start fails, and the group returns. `handover.ts` only makes success likely.
  *    This holds for every later attempt too, as long as the former primary is intact, even if it is drained. A drained
- *    server is often stopped next, so a copy that has ranked below it remembers that (`Lag`) until the drain ends.
+ *    server is often stopped next, so every failed attempt records its position (`formerCopyOf`), and a copy that ranks
+ *    below that record is not promoted until the drain ends.
  * 4. **An empty replica replaces no data.** It is promoted only if every other Redis answers and is empty too, as in a
  *    new cluster. A data set that clients have emptied has a stamp or an offset, and counts as data. The exceptions are
  *    an operator's order, and a restarted primary that persists nothing while the silent servers are out of the cluster.
@@ -44,8 +45,11 @@ const START_WAIT_MS = 10_000;
 /** The state of a Redis, or why it can't be read. */
 export type Reading = State | Fault;
 
-/** The position at which the local copy ranked below that of `server`, which only an operator held back. */
-export interface Lag extends Pick<State, "stampMs" | "offset"> {
+/** The facts by which a copy is ranked. */
+type Position = Pick<State, "history" | "stampMs" | "offset" | "hasKeys">;
+
+/** The copy of a former primary that an operator holds back, as it was last read. */
+export interface FormerCopy extends Position {
   server: string;
 }
 
@@ -55,7 +59,7 @@ export interface Situation {
   peers: readonly (GroupPeer & { reading: Reading })[];
   /** The latest stamp that this agent has written; 0 if there is none. */
   writtenMs: number;
-  lag?: Lag | undefined;
+  former?: FormerCopy | undefined;
   /** True if the local Redis is configured to persist nothing. */
   isVolatile: boolean;
   isForced: boolean;
@@ -70,11 +74,10 @@ export type Decision =
   /** `server` is absent for the local Redis. */
   | { do: "wait"; server?: string }
   | { do: "fail"; fault: Fault }
-  /** `lag`: what later attempts must know. */
-  | { do: "refuse"; why: "unavailable" | "behind" | "empty" | "unverified"; server: string; lag?: Lag };
+  | { do: "refuse"; why: "unavailable" | "behind" | "empty" | "unverified"; server: string };
 
 export function decide(situation: Situation): Decision {
-  const { own, reason, nowMs, waitedMs } = situation, peers = withFormerPrimary(situation);
+  const { own, former, reason, nowMs, waitedMs } = situation, peers = withFormerPrimary(situation);
   if (!isLoaded(own)) return withoutOwnData({ ...situation, peers });
   const loaded = peers.flatMap(({ reading, ...peer }) => isLoaded(reading) ? [{ ...peer, state: reading }] : []);
   const unread = peers.filter(({ reading }) => !isLoaded(reading));
@@ -85,17 +88,17 @@ export function decide(situation: Situation): Decision {
   const better = newer.find(({ state, isCandidate }) =>
     isCandidate || reason === "move" || isEmpty(own) || stampOf(state, all) - stampOf(own, all) > RECENT_MS
   );
-  if (better) {
-    const { name: server, isHeldBack } = better, lag = { server, stampMs: own.stampMs, offset: own.offset };
-    return { do: "refuse", why: isEmpty(own) ? "empty" : "behind", server, ...isHeldBack && { lag } };
-  }
-  const ahead = [...newer, ...unread].find(({ name, isDrained }) => isDrained && stillLags(own, name, situation.lag));
+  if (better) return { do: "refuse", why: isEmpty(own) ? "empty" : "behind", server: better.name };
+  // A drain may end while Redis still loads its data there.
+  const awaitable = [...newer, ...unread].filter(({ isDrained }) => isDrained)
+    .concat(unread.filter(({ isCandidate, reading }) => isCandidate && isLoading(reading)));
+  const ahead = awaitable.find(({ name }) => name === former?.server && compare(former, own, [former, own]) > 0);
   if (ahead) return { do: "refuse", why: "behind", server: ahead.name };
   // A failed switchover reaches a third server as a failover, while the former primary is intact.
-  const source = unread.find(({ wasActive, isCandidate, hasFailed, reading }) =>
+  const intact = unread.find(({ wasActive, isCandidate, hasFailed, reading }) =>
     wasActive && isCandidate && (reason === "move" || (reason === "failover" && !hasFailed && isCutOff(reading)))
   );
-  if (source) return { do: "refuse", why: "unverified", server: source.name };
+  if (intact) return { do: "refuse", why: "unverified", server: intact.name };
 
   const needsAll = isEmpty(own) && !(reason === "recover" && situation.isVolatile);
   const missing = unread.filter(({ isCandidate, reading }) =>
@@ -105,6 +108,17 @@ export function decide(situation: Situation): Decision {
   if (awaited && nowMs - own.stampMs > RECENT_MS) return { do: "wait", server: awaited.name };
   if (isEmpty(own) && missing[0]) return { do: "refuse", why: "empty", server: missing[0].name };
   return { do: "promote", own, discards: newer[0]?.name };
+}
+
+/** Returns the record for the next attempt. Only a new reading of its server, or a later primary's, replaces it. */
+export function formerCopyOf({ peers, former }: Situation): FormerCopy | undefined {
+  const copies = peers.flatMap(({ name, isHeldBack, isDrained, isCandidate, reading }): FormerCopy[] => {
+    if (!isLoaded(reading)) return name === former?.server ? [former] : [];
+    const { history, stampMs, offset, hasKeys, writer } = reading;
+    const wasPrimary = isCandidate || writer === name;
+    return wasPrimary && (isHeldBack || isDrained) ? [{ server: name, history, stampMs, offset, hasKeys }] : [];
+  });
+  return copies.toSorted((a, b) => compare(b, a, copies))[0];
 }
 
 /**
@@ -117,11 +131,6 @@ function withFormerPrimary({ own, peers }: Situation): Situation["peers"] {
   return peers.map((peer) =>
     peer.isHeldBack && peer.name === newest?.writer ? { ...peer, isCandidate: true, wasActive: true } : peer
   );
-}
-
-/** Returns whether the local copy has received nothing since it ranked below that of `server`. */
-function stillLags({ stampMs, offset }: State, server: string, lag: Lag | undefined): boolean {
-  return lag?.server === server && stampMs <= lag.stampMs && offset <= lag.offset;
 }
 
 /** Waits for the local Redis, unless another server can serve the same data at once. */
@@ -157,17 +166,17 @@ function isCutOff(reading: Reading): boolean {
 }
 
 /** Returns a positive number if `one` is newer. Before the first stamp, keys count for more than a foreign offset. */
-function compare(one: State, other: State, all: readonly State[]): number {
-  const hadKeys = (state: State): number => Number(includedIn(state, all).some(({ hasKeys }) => hasKeys));
+function compare(one: Position, other: Position, all: readonly Position[]): number {
+  const hadKeys = (state: Position): number => Number(includedIn(state, all).some(({ hasKeys }) => hasKeys));
   return stampOf(one, all) - stampOf(other, all) || hadKeys(one) - hadKeys(other) || one.offset - other.offset;
 }
 
-function stampOf(state: State, all: readonly State[]): number {
+function stampOf(state: Position, all: readonly Position[]): number {
   return Math.max(...includedIn(state, all).map(({ stampMs }) => stampMs));
 }
 
 /** Returns the copies whose writes `state` is known to include. */
-function includedIn(state: State, all: readonly State[]): State[] {
+function includedIn(state: Position, all: readonly Position[]): Position[] {
   return all.filter((one) =>
     one === state || (one.history === state.history && one.offset > 0 && one.offset <= state.offset)
   );

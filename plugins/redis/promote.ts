@@ -5,7 +5,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { asFault, clientOf, REQUEST_TIMEOUT_MS, type Send } from "./client.ts";
 import { ErrorReply } from "./connection.ts";
-import { decide, type Decision, isEmpty, type Reading, type Situation } from "./data_rules.ts";
+import { decide, type Decision, formerCopyOf, isEmpty, type Reading, type Situation } from "./data_rules.ts";
 import { replicateFrom } from "./handover.ts";
 import type { RedisOptions } from "./options.ts";
 import { readSetting, readState, type State } from "./state.ts";
@@ -26,11 +26,9 @@ export async function promote(context: Context): Promise<void> {
   for (let logged = "";; await delay(POLL_INTERVAL_MS, signal)) {
     const situation = await survey(context, performance.now() - startedMs);
     const decision = decide(situation);
+    if (decision.do !== "promote") tenureOf(context).former = formerCopyOf(situation);
     if (decision.do === "fail") throw decision.fault;
-    if (decision.do === "refuse") {
-      if (decision.lag) tenureOf(context).lag = decision.lag;
-      throw refusal(context, decision, situation);
-    }
+    if (decision.do === "refuse") throw refusal(context, decision, situation);
     if (decision.do === "wait") {
       const message = `waiting for Redis on ${decision.server ?? context.server} to start and load its data`;
       if (logged !== message) log.info(logged = message);
@@ -53,8 +51,8 @@ async function survey(context: Context, waitedMs: number): Promise<Situation> {
   const own = await read();
   const isVolatile = !(own instanceof Fault) && isEmpty(own) &&
     await clientOf(context).use(signal, persistsNothing).catch(asFault) === true;
-  const { stampMs: writtenMs, lag } = tenureOf(context), isForced = await hasForceOrder(context);
-  return { reason, own, peers, writtenMs, lag, isVolatile, isForced, nowMs: Date.now(), waitedMs };
+  const { stampMs: writtenMs, former } = tenureOf(context), isForced = await hasForceOrder(context);
+  return { reason, own, peers, writtenMs, former, isVolatile, isForced, nowMs: Date.now(), waitedMs };
 }
 
 async function persistsNothing(send: Send): Promise<boolean> {
@@ -81,7 +79,7 @@ async function takeOver(context: Context, judged: State, { peers, isForced }: Si
     return true;
   });
   if (!isPromoted) return false;
-  if (tenure.lag) tenure.lag = undefined;
+  tenure.former = undefined;
   if (isForced) await until(Deno.remove(forceFile(context)!), signal);
   // An interrupted handover leaves replicas attached to the former primary.
   const misdirected = others.filter(({ isPrimary, source }) => !isPrimary && source !== options.replicaOf);
@@ -101,7 +99,7 @@ async function hasForceOrder(context: Context): Promise<boolean> {
 }
 
 function refusal(context: Context, { why, server }: Decision & { do: "refuse" }, { own, peers }: Situation): Fault {
-  const { reading } = peers.find(({ name }) => name === server)!;
+  const { reading, isDrained } = peers.find(({ name }) => name === server)!;
   const cause = (one: Reading): string => one instanceof Fault ? one.message : "it is loading its data";
   const fact = {
     unavailable: `is not ready (${cause(own)}), while the one on ${server} is`,
@@ -110,10 +108,11 @@ function refusal(context: Context, { why, server }: Decision & { do: "refuse" },
       (reading instanceof Fault ? `may have data (${cause(reading)})` : "has data"),
     unverified: `can't be compared with the one on ${server} (${cause(reading)})`,
   }[why];
-  const remedy = why === "unavailable"
-    ? ""
-    : `let ${server} run the group, or discard its data: on ${context.server}, ` +
-      `run \`touch ${forceFile(context)}\` and start the group there`;
+  const keep = isDrained
+    ? `run \`baton undrain ${server}\` once Redis and Baton both run there`
+    : `let ${server} run the group`;
+  const remedy = why === "unavailable" ? "" : `${keep}, or discard its data: on ${context.server}, ` +
+    `run \`touch ${forceFile(context)}\` and start the group there`;
   return new Fault(FAULT_CODES.requestFailed, `Redis on ${context.server} ${fact}`, {
     symptom: "replica-behind",
     remedy,

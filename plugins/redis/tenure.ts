@@ -2,7 +2,7 @@
 import type { PluginContext, RememberedLists } from "../../core/plugin/contract.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
 import type { Send } from "./client.ts";
-import type { Lag } from "./data_rules.ts";
+import type { FormerCopy } from "./data_rules.ts";
 import type { LoginOptions } from "./options.ts";
 import { type State, writeStamp } from "./state.ts";
 
@@ -40,14 +40,16 @@ export class Tenure {
     this.remembered?.set(this.key, runId === undefined ? [] : [runId]);
   }
 
-  /** Why the latest promotion was refused, if a later one must know. It survives a restart of the agent. */
-  get lag(): Lag | undefined {
-    const [server, stampMs, offset] = this.remembered?.get(`${this.key} lag`) ?? [];
-    return server === undefined ? undefined : { server, stampMs: Number(stampMs), offset: Number(offset) };
+  /** The copy that a promotion must not rank below. It survives a restart of the agent. */
+  get former(): FormerCopy | undefined {
+    const [server, history = "", stampMs, offset, hasKeys] = this.remembered?.get(`${this.key} former`) ?? [];
+    if (server === undefined) return undefined;
+    return { server, history, stampMs: Number(stampMs), offset: Number(offset), hasKeys: hasKeys === "true" };
   }
 
-  set lag(lag: Lag | undefined) {
-    this.remembered?.set(`${this.key} lag`, lag ? [lag.server, `${lag.stampMs}`, `${lag.offset}`] : []);
+  set former(former: FormerCopy | undefined) {
+    const fields = former ? [former.server, former.history, former.stampMs, former.offset, former.hasKeys] : [];
+    this.remembered?.set(`${this.key} former`, fields.map(String));
   }
 
   isStampDue({ changes, stampMs }: State): boolean {

@@ -6,6 +6,16 @@ import { PASSWORD } from "./fixture.ts";
 import { FLAVORS, SLOW_LOAD } from "./redis_server.ts";
 import { move, type Server, Site } from "./redis_site.ts";
 
+const refusals = (server: Server) => server.machine.log().split("Released main").length - 1;
+
+async function refusesAgain(site: Site, server: Server) {
+  const count = () => server.machine.log().split("older data").length, before = count();
+  await site.until(`${server.name} refuses again`, async () => {
+    assert.ok(!await server.isPrimary(), server.machine.log());
+    return count() > before;
+  });
+}
+
 for (const flavor of FLAVORS) {
   Deno.test(`${flavor}: a move to a standby that is not ready is refused, or undone if forced`, async () => {
     await using site = await Site.create(flavor);
@@ -103,7 +113,7 @@ for (const flavor of FLAVORS) {
       const hasRefused = (times: number) =>
         site.until(`b has refused ${times} times`, async () => {
           assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);
-          return b.machine.log().split("Released main").length > times;
+          return refusals(b) >= times;
         });
       await b.cutOff();
       await a.cli("set", "latest", "1");
@@ -124,6 +134,36 @@ for (const flavor of FLAVORS) {
     });
   }
 
+  Deno.test(`${flavor}: a standby whose Redis was down at a forced drain waits too`, async () => {
+    await using site = await Site.create(flavor);
+    const [a, b] = await site.run();
+    await b.kill();
+    await a.cli("set", "latest", "1");
+    await a.baton("drain", a.name, "--force", "--wait", "1");
+    await site.until("b has refused", () => refusals(b) > 0);
+    await a.kill();
+    await b.start();
+    await refusesAgain(site, b);
+    assert.ok(b.machine.log().includes(`baton undrain ${a.name}`));
+  });
+
+  Deno.test(`${flavor}: a standby that is behind two servers waits for the drained one`, async () => {
+    await using site = await Site.create(flavor, "abc");
+    const [first] = await site.run(), [a, b, c] = site.servers;
+    if (first !== c) assert.ok((await move(first, c)).success);
+    await site.settled();
+    await a.cutOff();
+    await c.cli("set", "older", "1");
+    await site.until("b has the write", async () => await b.cli("get", "older") === "1");
+    await b.cutOff();
+    await c.cli("set", "latest", "1");
+    await c.baton("drain", c.name, "--force", "--wait", "1");
+    await site.until("both have refused", () => refusals(b) > 0 && a.machine.log().includes("older data"));
+    await c.kill();
+    await b.machine.stop();
+    await refusesAgain(site, a);
+  });
+
   Deno.test(`${flavor}: a standby that is behind and joins after a forced drain waits too`, async () => {
     await using site = await Site.create(flavor, "abc");
     const [a, b, c] = await site.run();
@@ -137,7 +177,7 @@ for (const flavor of FLAVORS) {
     b.startAgent();
     await site.until("b has tried twice", async () => {
       assert.ok(!await b.isPrimary(), `${a.machine.log()}\n${b.machine.log()}`);
-      return b.machine.log().split("Released main").length > 2;
+      return refusals(b) >= 2;
     });
     assert.ok((await a.baton("undrain", a.name)).success);
     await site.serves(a);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../core/base/fault.ts";
-import { decide, type Reading, type Situation } from "../../../plugins/redis/data_rules.ts";
+import { decide, formerCopyOf, type Reading, type Situation } from "../../../plugins/redis/data_rules.ts";
 import type { State } from "../../../plugins/redis/state.ts";
 
 const NOW_MS = 1_000_000;
@@ -13,7 +13,7 @@ const UNSTAMPED = { ...EMPTY, hasKeys: true }, DIVERGED = copy({ history: "d", o
 const DOWN = new Fault(5, "", { symptom: "connection-refused" }), SILENT = new Fault(6, "", { symptom: "silent" });
 const GONE = { isCandidate: false }, MOVE = { reason: "move" } as const, RECOVER = { reason: "recover" } as const;
 const DRAINED = { isCandidate: false, isHeldBack: true, wasActive: false };
-const LAGGED = { ...GONE, isDrained: true, lag: { server: "b", stampMs: NOW_MS, offset: 90 } };
+const LAGGED = { ...GONE, isDrained: true, former: { server: "b", ...CURRENT } };
 
 type Facts = Partial<Situation & Situation["peers"][number]>;
 
@@ -52,7 +52,11 @@ Deno.test("redis: the decision for each pair of copies", () => {
     [BEHIND, DOWN, "promote", { ...LAGGED, isDrained: false }],
     [BEHIND, DOWN, "promote", { ...LAGGED, name: "c" }],
     [BEHIND, DOWN, "promote", { ...LAGGED, isForced: true }],
+    [BEHIND, LOADING, "behind", { ...LAGGED, isDrained: false, isCandidate: true }],
+    [BEHIND, DOWN, "promote", { ...LAGGED, isDrained: false, isCandidate: true }],
+    [copy({ offset: 99 }), DOWN, "behind", LAGGED],
     [CURRENT, DOWN, "promote", LAGGED],
+    [FLUSHED, DOWN, "promote", LAGGED],
     [copy({ offset: 0, stampMs: NOW_MS + 1 }), DOWN, "promote", LAGGED],
     [OLD, CURRENT, "behind", GONE],
     [OLD, SILENT, "promote", GONE],
@@ -89,4 +93,19 @@ Deno.test("redis: of any three copies, one may be promoted, and an empty one onl
     assert.ok(promoted.length > 0, JSON.stringify(three));
     assert.equal(promoted.includes(EMPTY), three.every((one) => one === EMPTY));
   }
+});
+
+Deno.test("redis: a failed attempt records the former primary that an operator holds back", () => {
+  const recorded = (...peers: object[]) => {
+    const former = formerCopyOf({ own: DOWN, peers, former: { server: "b", ...BEHIND } } as Situation);
+    return former && `${former.server} ${former.offset}`;
+  };
+  const b = { name: "b", isDrained: true }, c = { name: "c", isDrained: true };
+  assert.equal(recorded({ ...b, reading: copy({ writer: "b" }) }), "b 100");
+  assert.equal(recorded({ name: "b", isHeldBack: true, isCandidate: true, reading: CURRENT }), "b 100");
+  assert.equal(recorded({ name: "b", isCandidate: true, reading: copy({ writer: "b" }) }), undefined);
+  assert.equal(recorded({ ...c, reading: copy({ writer: "b" }) }), undefined, "a drained standby is not recorded");
+  assert.equal(recorded({ ...b, reading: EMPTY }), undefined);
+  assert.equal(recorded({ ...c, reading: { ...OLD, writer: "c" } }, { ...b, reading: DOWN }), "b 90");
+  assert.equal(recorded({ ...b, reading: LOADING }, { ...c, reading: copy({ writer: "c" }) }), "c 100");
 });
