@@ -297,8 +297,9 @@ export class RecoveryStories {
     // A failback may be about to begin.
     const calmMs = world.spec.groups[0]!.failback === "auto" ? world.spec.timing.detectionMs + 3_000 : 1_000;
     this.#expect(EVENTUALLY_MS, "the cluster does not become healthy", () => {
-      const { status, failures } = this.#service.servedBy()?.engine?.state().monitors[0] ?? {};
-      if (status !== "normal" || failures !== 0) sinceMs = world.nowMs;
+      const { status, failures, wait } = this.#service.servedBy()?.engine?.state().monitors[0] ?? {};
+      // A wait for the mirror leaves the status normal, although no check has passed.
+      if (status !== "normal" || failures !== 0 || wait) sinceMs = world.nowMs;
       if (world.nowMs - sinceMs < calmMs) return false;
       if (this.#service.servedBy()!.engine!.view().groups[0]!.servers.every(({ ready }) => ready)) return true;
       sinceMs = world.nowMs;
