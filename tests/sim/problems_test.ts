@@ -8,7 +8,8 @@ import type { View } from "../../core/cluster/view.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
 import { type DescribedProblem, describeProblem } from "../../core/messages/problems/describe.ts";
 import type { World } from "../../core/simulation/world.ts";
-import { history } from "./history.ts";
+import { planOf } from "./faults.ts";
+import { play } from "./history.ts";
 import { KINDS } from "./kinds.ts";
 import { ScenarioRunner } from "./scenarios/scenario_runner.ts";
 import { parse } from "./scenarios/transcript.ts";
@@ -114,10 +115,15 @@ for (const kind of KINDS) {
     const observer = new Observer();
     for (let seed = 1; seed <= 4; seed++) {
       observer.reset();
-      const { world } = history(seed, { kind, observer: (world) => observer.inspect(world) });
+      // The final loss of power would leave a server off.
+      const plan = { ...planOf(seed, { kind }), blackout: false };
+      const { world } = play(plan, { observer: (world) => observer.inspect(world) });
       // All faults are over, and every group is where it can stay.
       for (const { engine, name } of world.machines) {
-        const left = engine ? told(engine.view()).map(({ what, why }) => `${name}: ${what}. ${why}`) : [];
+        // Of two servers without a third vote, neither can take over.
+        const left = (engine ? told(engine.view()) : [])
+          .filter((problem) => !(kind === "two" && problem.why.includes("needs 2 of 2 quorum votes")))
+          .map(({ what, why }) => `${name}: ${what}. ${why}`);
         assert.deepEqual(left, [], `seed ${seed}`);
       }
     }
