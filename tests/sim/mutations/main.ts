@@ -47,7 +47,9 @@ const likely: Record<string, number> = JSON.parse(await Deno.readTextFile(NOTICE
 async function work(queue: Mutant[]): Promise<void> {
   for (let mutant = queue.shift(); mutant; mutant = queue.shift()) {
     const within = seeds ?? mutant.within;
-    const caught = await hunt(mutant, within, { shrink: args.shrink, likely: likely[mutant.name] });
+    // A search that fails or runs out of time counts as a miss, and must not cost the results of the others.
+    const caught = await hunt(mutant, within, { shrink: args.shrink, likely: likely[mutant.name] })
+      .catch((error: Error) => (console.log(error.message), null));
     found.set(mutant, caught);
     const seed = `${caught?.seed ?? "-"}`.padStart(6);
     console.log(`${seed} of ${String(within).padStart(5)}  ${mutant.file.padEnd(26)} ${mutant.name}`);

@@ -135,7 +135,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a server that has slept asks to be woken at once until everything is down",
-    within: 1_000,
+    within: 1,
+    history: "carrier_that_nobody_listened_to.txt",
     file: "engine.ts",
     from: "const first = resumeCheck.withholdsHeartbeats ? resumeCheck.untilMs : heartbeatMs;",
     to: "const first = heartbeatMs;",
@@ -174,7 +175,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a vote that comes back does not bring what it promised",
-    within: 2_000,
+    within: 1,
+    history: "vote_used_for_a_group_that_its_server_does_not_know.txt",
     file: "votes/vote_transfer.ts",
     from: "if (!this.#inheritPromises(heartbeat, this.#isBoundByPromises || undeliveredVotes.length > 0)) return;",
     to: "this.local.markDirty();",
@@ -249,8 +251,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the witness is asked with the times of the claimant alone",
-    within: 6_000,
-    kind: "two-and-witness",
+    within: 1,
+    history: "slow_stop_that_only_the_witness_waits_for.txt",
     file: "votes/witness.ts",
     from: "return Math.max(this.local.spec.timing.detectionMs, record?.detectionMs ?? 0);",
     to: "return Math.max(this.local.spec.timing.detectionMs, 0 * (record?.detectionMs ?? 0));",
@@ -264,8 +266,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the tie-breaker keeps a carrier active that its peer can't hear",
-    within: 6_000,
-    kind: "two-and-tie-breaker",
+    within: 1,
+    history: "carrier_that_its_peer_cannot_hear.txt",
     file: "votes/tie_breaker.ts",
     from: "if (this.peers.left(server) || this.peers.overdue(server, this.state.reachedMs)) continue;",
     to: "if (confirmedMs !== null) continue;",
@@ -343,8 +345,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "anybody begins the lost record of a witness anew",
-    within: 6_000,
-    kind: "two-and-witness",
+    within: 1,
+    history: "lost_record_and_an_old_copy.txt",
     file: "votes/witness.ts",
     from: "if (unseen.length > 0) return",
     to: "if (unseen.length > 99) return",
@@ -359,8 +361,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "what a lost disk had of an earlier life is not released",
-    within: 2_000,
-    kind: "two-and-fence",
+    within: 1,
+    history: "freeze_that_only_its_own_server_remembers.txt",
     file: "engine.ts",
     from: 'if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);',
     to: ";",

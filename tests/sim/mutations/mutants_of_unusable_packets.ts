@@ -21,8 +21,8 @@ export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
   },
   {
     name: "signs of a server that was never understood count for nothing without a proof",
-    within: 1_000,
-    kind: "two-and-tie-breaker",
+    within: 1,
+    history: "key_changed_on_one_that_took_over_behind_a_cut.txt",
     file: "protocol/unusable_packets.ts",
     from: "const sinceMs = wasUnderstoodRecently ? sign.provenMs : sign.latestMs;",
     to: "const sinceMs = sign.provenMs;",
@@ -37,8 +37,8 @@ export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
   },
   {
     name: "a server that was not understood is taken for silent sooner than one that was",
-    within: 3_000,
-    kind: "two-and-tie-breaker",
+    within: 1,
+    history: "key_changed_on_one_that_took_over_behind_a_cut.txt",
     file: "protocol/unusable_packets.ts",
     from: "return nowMs - sinceMs < waitMs ? {",
     to: "return nowMs - sinceMs < timing.intervalMs / 2 ? {",
