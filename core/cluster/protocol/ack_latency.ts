@@ -113,7 +113,7 @@ export class AckLatency {
    */
   recordLostLease(lease: Lease, confirmedMs: number): void {
     if (confirmedMs === -Infinity) return;
-    const again = this.#lostAgain(lease);
+    const again = this.#lostAgain(lease, confirmedMs);
     if (!again && !this.#wasConfirmedLate(lease, confirmedMs)) return;
     this.#recordLateness(this.local.nowMs - confirmedMs);
     this.state.again = again;
@@ -122,14 +122,14 @@ export class AckLatency {
   }
 
   /**
-   * Returns whether this lease and the previous one were both lost soon after they were won. That pattern would
-   * continue, whatever its cause.
+   * Returns whether this loss and the previous one both came soon after the lease was won. That pattern would continue,
+   * whatever its cause. Both may be losses of one lease, which was confirmed again during the stop or the pause.
    */
-  #lostAgain({ wonMs }: Lease): boolean {
+  #lostAgain({ wonMs }: Lease, confirmedMs: number): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
     if (wonMs === null || nowMs - wonMs >= SHORT_LEASE_DETECTION_TIMES * detectionMs) return false;
-    // A lease that was won before the previous loss belongs to another group, and is part of that same loss.
-    if (wonMs < this.state.shortMs) return this.state.lost && this.state.again;
+    // Without a confirmation since the previous loss, this is the same loss, seen by another group.
+    if (confirmedMs <= this.state.shortMs) return this.state.lost && this.state.again;
     const again = wonMs - this.state.shortMs < SHORT_LEASE_DETECTION_TIMES * detectionMs;
     this.state.shortMs = nowMs;
     return again;

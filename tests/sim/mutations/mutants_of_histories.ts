@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a lease that is lost twice counts as one loss",
+    within: 1,
+    history: "slow_server_loses_one_lease_twice.txt",
+    file: "protocol/ack_latency.ts",
+    from: "if (confirmedMs <= this.state.shortMs)",
+    to: "if (wonMs < this.state.shortMs)",
+  },
+  {
     name: "a stamp that no record shows any more is remembered for ever",
     within: 1,
     history: "deleted_stamp_of_a_prepared_file.txt",
