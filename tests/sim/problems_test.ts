@@ -115,16 +115,18 @@ for (const kind of KINDS) {
     const observer = new Observer();
     for (let seed = 1; seed <= 4; seed++) {
       observer.reset();
+      const plan = planOf(seed, { kind });
+      play(plan, { observer: (world) => observer.inspect(world) });
       // The final loss of power would leave a server off.
-      const plan = { ...planOf(seed, { kind }), blackout: false };
-      const { world } = play(plan, { observer: (world) => observer.inspect(world) });
+      const { world } = play({ ...plan, blackout: false });
       // All faults are over, and every group is where it can stay.
       for (const { engine, name } of world.machines) {
+        if (!engine) continue;
+        const left = told(engine.view()).map(({ what, why }) => `${name}: ${what}. ${why}`);
         // Of two servers without a third vote, neither can take over.
-        const left = (engine ? told(engine.view()) : [])
-          .filter((problem) => !(kind === "two" && problem.why.includes("needs 2 of 2 quorum votes")))
-          .map(({ what, why }) => `${name}: ${what}. ${why}`);
-        assert.deepEqual(left, [], `seed ${seed}`);
+        const warnings = kind === "two" ? left.filter((text) => text.includes("needs 2 of 2 quorum votes")) : [];
+        assert.deepEqual(left, warnings, `seed ${seed}`);
+        assert.equal(warnings.length > 0, kind === "two", `seed ${seed}: ${name}`);
       }
     }
     assert.deepEqual([...observer.wrong], []);
