@@ -143,8 +143,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "what was said while nobody listened counts as silence",
-    within: 30_000,
-    kind: "two-and-tie-breaker",
+    within: 1,
+    history: "peer_heard_during_self_fencing.txt",
     file: "engine.ts",
     from: "if (resumeCheck.withholdsHeartbeats) peers.recordArrivalOnly(event.heartbeat);",
     to: "if (resumeCheck.withholdsHeartbeats) return;",
@@ -274,8 +274,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the tie-breaker keeps a carrier active whose peer has started again and can't hear it",
-    within: 20_000,
-    kind: "two-and-tie-breaker",
+    within: 1,
+    history: "restarted_peer_that_receives_nothing.txt",
     file: "votes/tie_breaker.ts",
     from: "return Math.min(untilMs, this.#unverifiedLimitMs(leaseMs));",
     to: "return Math.min(untilMs, this.#unverifiedLimitMs(leaseMs) + Infinity);",
@@ -337,8 +337,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the silence of a witness is counted from before the question",
-    within: 6_000,
-    kind: "two-and-witness",
+    within: 1,
+    history: "witness_renewed_during_a_slow_read.txt",
     file: "votes/witness.ts",
     from: "if (version !== cached.version) cached.sinceMs = this.local.nowMs;",
     to: "if (version !== cached.version) cached.sinceMs = cached.answeredMs - 500;",

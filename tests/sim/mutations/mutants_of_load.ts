@@ -20,7 +20,8 @@ export const MUTANTS_OF_LOAD: readonly Mutant[] = [
   },
   {
     name: "the machine stays on after what was confirmed during the emergency stop has ended",
-    within: 3_000,
+    within: 1,
+    history: "confirmation_ends_during_self_fencing.txt",
     file: "stopping/last_resort.ts",
     from: "if (nowMs >= status.confirmedUntilMs) return undefined;",
     to: "if (status.confirmedUntilMs === -Infinity) return undefined;",

@@ -6,7 +6,7 @@ import { parseSavedHistory } from "../scenarios/histories/corpus.ts";
 import { rejectUnknown } from "../../../core/simulation/options.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
-/** About 2,500 histories on one core. A rarer fault needs a saved history or a remembered seed. */
+/** A fault that takes longer to detect needs a saved history or a remembered seed. */
 const DEADLINE_MS = 600_000;
 
 /** The fields of a mutant that select its histories, and its other fields. */
