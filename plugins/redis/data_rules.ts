@@ -21,9 +21,9 @@
  * 3. **A switchover loses no acknowledged write.** The former primary is demoted before the group is released, so its
  *    offset is final and covers all that it has acknowledged. The target is promoted only if it has read that copy, and
  *    does not rank below it. Otherwise its start fails, and the group returns. `handover.ts` only makes success likely.
- *    This holds for every later attempt too, as long as the former primary is intact, even if it is drained. A drained
- *    server is often stopped next, so every failed attempt records its position (`formerCopyOf`), and a copy that ranks
- *    below that record is not promoted until the drain ends.
+ *    This holds for every other attempt too, as long as the former primary is intact, even if it is drained. A drained
+ *    server is often stopped next, so every failed attempt records its position (`formerCopyOf`). A copy that ranks
+ *    below that position, as read now or as recorded, is not promoted until the drain ends.
  * 4. **An empty replica replaces no data.** It is promoted only if every other Redis answers and is empty too, as in a
  *    new cluster. A data set that clients have emptied has a stamp or an offset, and counts as data. The exceptions are
  *    an operator's order, and a restarted primary that persists nothing while the silent servers are out of the cluster.
@@ -77,7 +77,7 @@ export type Decision =
   | { do: "refuse"; why: "unavailable" | "behind" | "empty" | "unverified"; server: string };
 
 export function decide(situation: Situation): Decision {
-  const { own, former, reason, nowMs, waitedMs } = situation, peers = withFormerPrimary(situation);
+  const { own, reason, nowMs, waitedMs } = situation, peers = withFormerPrimary(situation);
   if (!isLoaded(own)) return withoutOwnData({ ...situation, peers });
   const loaded = peers.flatMap(({ reading, ...peer }) => isLoaded(reading) ? [{ ...peer, state: reading }] : []);
   const unread = peers.filter(({ reading }) => !isLoaded(reading));
@@ -89,6 +89,7 @@ export function decide(situation: Situation): Decision {
     isCandidate || reason === "move" || isEmpty(own) || stampOf(state, all) - stampOf(own, all) > RECENT_MS
   );
   if (better) return { do: "refuse", why: isEmpty(own) ? "empty" : "behind", server: better.name };
+  const former = formerCopyOf(situation) ?? situation.former;
   // A drain may end while Redis still loads its data there.
   const awaitable = [...newer, ...unread].filter(({ isDrained }) => isDrained)
     .concat(unread.filter(({ isCandidate, reading }) => isCandidate && isLoading(reading)));
@@ -110,7 +111,7 @@ export function decide(situation: Situation): Decision {
   return { do: "promote", own, discards: newer[0]?.name };
 }
 
-/** Returns the record for the next attempt. Only a new reading of its server, or a later primary's, replaces it. */
+/** Returns the former primary's copy. Only a new reading of its server, or a later primary's, replaces the record. */
 export function formerCopyOf({ peers, former }: Situation): FormerCopy | undefined {
   const copies = peers.flatMap(({ name, isHeldBack, isDrained, isCandidate, reading }): FormerCopy[] => {
     if (!isLoaded(reading)) return name === former?.server ? [former] : [];

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { atMost, delay, until } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import type { ActivateContext } from "../../core/plugin/contract.ts";
+import type { ActivateContext, GroupPeer } from "../../core/plugin/contract.ts";
 import { asFault, clientOf, REQUEST_TIMEOUT_MS, type Send } from "./client.ts";
 import { ErrorReply } from "./connection.ts";
 import { decide, type Decision, formerCopyOf, isEmpty, type Reading, type Situation } from "./data_rules.ts";
@@ -45,7 +45,7 @@ async function survey(context: Context, waitedMs: number): Promise<Situation> {
     clientOf(context, host).use(signal, readState, timeoutMs).catch(asFault);
   const peers = await Promise.all((context.cluster?.().peers ?? []).map(async (peer) => ({
     ...peer,
-    reading: await read(peer.host, peer.isCandidate ? REQUEST_TIMEOUT_MS : LOST_PEER_TIMEOUT_MS),
+    reading: await read(peer.host, readTimeoutMs(peer)),
   })));
   // Last, because the local Redis may still be applying what it has received.
   const own = await read();
@@ -53,6 +53,11 @@ async function survey(context: Context, waitedMs: number): Promise<Situation> {
     await clientOf(context).use(signal, persistsNothing).catch(asFault) === true;
   const { stampMs: writtenMs, former } = tenureOf(context), isForced = await hasForceOrder(context);
   return { reason, own, peers, writtenMs, former, isVolatile, isForced, nowMs: Date.now(), waitedMs };
+}
+
+/** A drained former primary may have the only copy of the latest writes, even if its agent is off. */
+function readTimeoutMs({ isCandidate, isDrained, wasActive }: GroupPeer): number {
+  return isCandidate || (isDrained && wasActive) ? REQUEST_TIMEOUT_MS : LOST_PEER_TIMEOUT_MS;
 }
 
 async function persistsNothing(send: Send): Promise<boolean> {
@@ -103,7 +108,8 @@ function refusal(context: Context, { why, server }: Decision & { do: "refuse" },
   const cause = (one: Reading): string => one instanceof Fault ? one.message : "it is loading its data";
   const fact = {
     unavailable: `is not ready (${cause(own)}), while the one on ${server} is`,
-    behind: `has older data than the one on ${server}`,
+    // A restarted Redis has forgotten its offset.
+    behind: `${!(own instanceof Fault) && own.offset === 0 ? "may have" : "has"} older data than the one on ${server}`,
     empty: `is empty, and the one on ${server} ` +
       (reading instanceof Fault ? `may have data (${cause(reading)})` : "has data"),
     unverified: `can't be compared with the one on ${server} (${cause(reading)})`,

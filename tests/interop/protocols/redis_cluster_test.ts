@@ -184,6 +184,23 @@ for (const flavor of FLAVORS) {
     assert.equal(await a.cli("get", "latest"), "1");
   });
 
+  Deno.test(`${flavor}: a standby's first attempt waits for a drained server whose agent is off`, async () => {
+    await using site = await Site.create(flavor, "abc");
+    const [a, b, c] = await site.run();
+    for (const standby of [b, c]) {
+      await a.baton("drain", standby.name);
+      await standby.cutOff();
+    }
+    await a.cli("set", "latest", "1");
+    await a.baton("drain", a.name, "--force", "--wait", "20");
+    await a.machine.stop();
+    assert.notEqual(await b.cli("get", "latest"), "1");
+    assert.ok((await b.baton("undrain", b.name)).success);
+    await b.baton("start", "main", "--wait", "1");
+    await refusesAgain(site, b);
+    assert.equal(await a.cli("get", "latest"), "1");
+  });
+
   Deno.test(`${flavor}: a restarted primary yields only to newer data`, async () => {
     await using site = await Site.create(flavor);
     const [a, b] = await site.run();
