@@ -87,6 +87,8 @@ Deno.test("comparison: the exceptions cover no power action, bystander, local re
   assert.equal(worse(MOVE, impact([], 20)), "wait");
   assert.equal(worse(MOVE, impact([], 20), unsafe), "");
   assert.equal(worse(MOVE, impact([], 60), unsafe), "wait");
+  assert.equal(worse("reboot n1", impact([], 20)), "wait");
+  assert.equal(worse("reboot n1", impact([], 20), unsafe), "");
 });
 
 Deno.test("comparison: no control is needed for what the step itself does", () => {

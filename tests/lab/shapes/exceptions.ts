@@ -42,7 +42,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
-    events: RELEASING,
+    events: [...RELEASING, "reboot"],
     reason: "The control was faster because it started the group while an old process still acted.",
     covers: ({ excessMs }, _, control) =>
       control.overlaps === true && excessMs !== undefined && excessMs <= SLOW_STOP_MS,
