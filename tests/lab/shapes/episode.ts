@@ -184,7 +184,7 @@ async function recover(cluster: Cluster, plan: Plan, steps: Steps): Promise<stri
   const isHealthy = async (): Promise<boolean> => {
     power.restore();
     if (await operator.cleanUp()) sinceMs = nowMs();
-    return watch.unhealthy(sinceMs) === undefined;
+    return !operator.awaitsStatus && watch.unhealthy(sinceMs) === undefined;
   };
   if (await happensWithin(RECOVERY_MS, isHealthy, POLL_MS)) return undefined;
   // A service that hangs before its first check has passed looks like a slow start. On Windows a hang has a limit of

@@ -12,6 +12,8 @@ import { commandOf, type Steps } from "./steps.ts";
 
 /** The time that a command gets to take effect before it is run again. */
 const REPEAT_MS = 6_000;
+/** The time that the status gets to show an edit that was not applied. */
+const EDIT_SHOWN_MS = 10_000;
 
 /** The problem that shows a request in the status. */
 const SHOWN_AS: Readonly<Partial<Record<Verb, string>>> = {
@@ -63,6 +65,13 @@ export class Operator {
       problems: ["no-reserve", "server-not-ready"],
     }));
     this.#chores = new Set([...plan.steps.flatMap(choresOf), ...resets, ...crashes]);
+  }
+
+  /** True while the status may not show a refused edit yet, so that the cluster only seems healthy. */
+  get awaitsStatus(): boolean {
+    return this.steps.commands.some(({ step, status, toMs }) =>
+      step.verb === "edit" && status !== 0 && nowMs() < toMs + EDIT_SHOWN_MS
+    );
   }
 
   /** Runs the commands that are due. Returns whether there were any. */
