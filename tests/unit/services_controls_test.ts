@@ -30,7 +30,7 @@ const worse = (step, tested, control = impact(), shape = DEPENDENT) =>
 
 Deno.test("comparison: a worker may end only where the control left it in an overlap, and must return", () => {
   const shape = "unneeded-required";
-  const found = (step, harm, control = { overlaps: true }) =>
+  const found = (step, harm, control = { overlaps: [shape] }) =>
     worse(step, impact([harm], 0, shape), { ...impact([], 0, shape), ...control }, shape);
   assert.equal(found("partition n1", "worker ended"), "");
   assert.equal(found("partition n1", "worker ended", {}), "ended");
@@ -62,6 +62,7 @@ Deno.test("impact: tells a pause, a restart, a kill and a unit that stays down a
   assert.deepEqual(of([[-3, 5, "stopping"], [6, 30]]), impact(["u1 ended", "u1 killed"]));
   assert.deepEqual(of([[-3, 5, "done"]]), impact(["u1 ended", "u1 down"]));
   assert.deepEqual(of([[-3, 30]], DEPENDENT, [2, 3, 4, 5, 9, 10]), impact([], 3));
+  assert.deepEqual(of([[-3, 30], [6, 30]]).overlaps, [DEPENDENT]);
   const recurring = shapeWith(({ life }) => life === "recurring");
   assert.deepEqual(of([[-3, 5], [6, 30]], recurring).harms, []);
   assert.deepEqual(of([[-3, 5]], recurring).harms, [`${recurring} u1 down`]);
@@ -83,7 +84,8 @@ Deno.test("comparison: the exceptions cover no power action, bystander, local re
   assert.equal(worse(MOVE, impact(["u1 killed", "n1 machine off"])), "off");
   assert.equal(worse("crash NAME", impact(["u1 killed"])), "killed");
   assert.equal(worse(MOVE, impact(["u1 ended"], 0, BYSTANDER), impact([], 0, BYSTANDER), BYSTANDER), "ended");
-  const unsafe = { ...impact(), overlaps: true };
+  const unsafe = { ...impact(), overlaps: [DEPENDENT] };
+  assert.equal(worse(MOVE, impact([], 20), { ...unsafe, overlaps: [BYSTANDER] }), "wait");
   assert.equal(worse(MOVE, impact([], 20)), "wait");
   assert.equal(worse(MOVE, impact([], 20), unsafe), "");
   assert.equal(worse(MOVE, impact([], 60), unsafe), "wait");

@@ -14,6 +14,9 @@ interface Exception {
 /** The steps after which a group may run on another server. */
 const RELEASING: readonly Verb[] = ["move", "stop", "drain", "partition", "agent-kill", "agent-hang"];
 
+/** An overlap excuses only a harm to its own group. */
+const overlapped = ({ overlaps = [] }: Impact, harm: string): boolean => overlaps.includes(harm.split(" ")[0]!);
+
 export const EXCEPTIONS: readonly Exception[] = [
   {
     events: ["service-stop", "redeploy", "iisreset"],
@@ -26,7 +29,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     covers({ harm }, plan, control) {
       const [group, role, kind] = harm.split(" ");
       // The worker of a listed shape is part of its service: a control that spared it broke the rule `overlap`.
-      if (role === "worker") return kind === "ended" && control.overlaps === true;
+      if (role === "worker") return kind === "ended" && overlapped(control, harm);
       const neighbor = neighborOf(plan, group!, role!);
       return neighbor !== undefined && neighbor.isTied && (!neighbor.isPulled || kind === "ended");
     },
@@ -44,7 +47,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     events: [...RELEASING, "reboot"],
     reason: "The control was faster because it started the group while an old process still acted.",
-    covers: ({ excessMs }, _, control) =>
-      control.overlaps === true && excessMs !== undefined && excessMs <= SLOW_STOP_MS,
+    covers: ({ harm, excessMs }, _, control) =>
+      overlapped(control, harm) && excessMs !== undefined && excessMs <= SLOW_STOP_MS,
   },
 ];

@@ -22,7 +22,8 @@ export interface Impact {
   harms: string[];
   /** The longest wait of each group's clients. */
   waitsMs: Record<string, number>;
-  overlaps?: true;
+  /** The groups that broke the rule `overlap`. */
+  overlaps?: string[];
   /** The operator's commands that failed. */
   refused?: string[];
 }
@@ -39,6 +40,9 @@ export interface Difference {
 export function impactOf(record: EpisodeRecord): Impact {
   const groups = groupsOf(record.plan);
   const refused = record.commands.filter(({ status }) => status !== 0).map(({ step }) => stepText(step));
+  const { runs } = withoutBystanders(record);
+  const overlaps = groups.map(({ name }) => name)
+    .filter((name) => RULES.overlap({ ...record, runs: runs.filter(({ group }) => group === name) }).length > 0);
   return {
     harms: [
       ...groups.flatMap((group) => harmsOf(record, group)),
@@ -48,7 +52,7 @@ export function impactOf(record: EpisodeRecord): Impact {
       ),
     ],
     waitsMs: Object.fromEntries(groups.map(({ name }) => [name, longestWaitMs(record.samples, name)])),
-    ...RULES.overlap(withoutBystanders(record)).length > 0 && { overlaps: true },
+    ...overlaps.length > 0 && { overlaps },
     ...refused.length > 0 && { refused },
   };
 }
