@@ -12,8 +12,8 @@ import { commandOf, type Steps } from "./steps.ts";
 
 /** The time that a command gets to take effect before it is run again. */
 const REPEAT_MS = 6_000;
-/** The time that the status gets to show an edit that was not applied. */
-const EDIT_SHOWN_MS = 10_000;
+/** The time that the status gets to show an edit that was not applied. The agent scans its files every 10 s. */
+const EDIT_SHOWN_MS = 13_000;
 
 /** The problem that shows a request in the status. */
 const SHOWN_AS: Readonly<Partial<Record<Verb, string>>> = {
