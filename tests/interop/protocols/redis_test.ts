@@ -8,6 +8,7 @@ import resource from "../../../plugins/redis/resource.ts";
 import { createBench } from "../../integration/conformance/bench.ts";
 import { monitorSuite } from "../../integration/conformance/monitor_suite.ts";
 import { resourceSuite } from "../../integration/conformance/resource_suite.ts";
+import { sleep } from "../../kit/wait.ts";
 import { PASSWORD } from "./fixture.ts";
 import { ADDRESS, type Flavor, FLAVORS, RedisServer, SLOW_LOAD } from "./redis_server.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
@@ -96,6 +97,32 @@ for (const flavor of FLAVORS) {
       assert.ok(!JSON.stringify(await resource.stopPlan!(subject.own)).includes(PASSWORD));
     });
   }
+
+  Deno.test(`${flavor}: a promotion waits out a short stall of a drained former primary`, async () => {
+    await using subject = await create(flavor);
+    const { server, own } = subject;
+    await using former = new RedisServer(flavor, "127.0.0.2", server.port);
+    await former.start();
+    await resource.activate(activateContext(own, "start", 1));
+    await resource.deactivate(deactivateContext(own, "move"));
+    const there = { ...own, server: "former", options: { ...own.options, host: former.host } };
+    await resource.activate(activateContext(there, "start", 1));
+    await resource.deactivate(deactivateContext(there, "move"));
+    const cluster = () => ({
+      stateDir: server.directory,
+      peers: [{ name: "former", host: former.host, isDrained: true, wasActive: true }],
+    });
+    former.signal("SIGSTOP");
+    await Promise.all([
+      assert.rejects(
+        async () => await resource.activate(activateContext({ ...own, cluster }, "start", 1)),
+        /may have older/,
+      ),
+      // Longer than a failover waits for any other server that is out of the cluster.
+      sleep(700).then(() => former.signal("SIGCONT")),
+    ]);
+    assert.ok(!await server.isPrimary());
+  });
 
   Deno.test(`${flavor}: the preflight finds the settings that break the data rules`, async () => {
     await using subject = await create(flavor);
