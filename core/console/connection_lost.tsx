@@ -2,6 +2,7 @@ import { useEffect, useState } from "hono/jsx/dom";
 import { duration } from "../base/durations.ts";
 import type { ServerSummary, Summary } from "../status/summary.ts";
 import { timeText } from "./display.tsx";
+import { useTask } from "./use_task.ts";
 
 /** The maximum number of other servers that are suggested. */
 const MAX_SUGGESTED = 3;
@@ -26,7 +27,7 @@ function OtherConsoles({ summary: { server, servers, statusPort, at } }: { summa
   const [reached, setReached] = useState<ServerSummary | null>(null);
   const [stays, setStays] = useState(false);
   useEffect(() => void Promise.any(others.map(probeConsole)).then(setReached, () => {}), []);
-  useEffect(() => {
+  useTask(() => {
     if (reached === null || stays) return;
     // The delay allows for an agent that is only restarting. Don't redirect while a dialog is open, which may hold the
     // user's input.

@@ -4,9 +4,10 @@
  *
  * @module
  */
-import { useEffect, useState } from "hono/jsx/dom";
+import { useState } from "hono/jsx/dom";
 import type { Summary } from "../status/summary.ts";
 import { Refused, request } from "./agent.ts";
+import { useTask } from "./use_task.ts";
 
 /** The longest and the shortest interval between two polls, and the timeout of a poll. */
 const POLL_INTERVAL_MS = 1_000;
@@ -26,7 +27,7 @@ export interface Live {
 export function useLive(): [Live, () => void] {
   const [live, setLive] = useState<Live>({ connection: "opening", summary: null, mayOperate: false, loggedIn: false });
   const [round, setRound] = useState(0);
-  useEffect(() => follow((update) => setLive((before) => ({ ...before, ...update }))), [round]);
+  useTask(() => follow((update) => setLive((before) => ({ ...before, ...update }))), [round]);
   return [live, () => setRound((before) => before + 1)];
 }
 

@@ -1,5 +1,6 @@
-import { useEffect, useState } from "hono/jsx/dom";
+import { useState } from "hono/jsx/dom";
 import { errorText, read, settle } from "../agent.ts";
+import { useTask } from "../use_task.ts";
 
 /** The response to a query, or an error message. Both are null while the first request is pending. */
 export interface QueryResult<Answer> {
@@ -22,7 +23,7 @@ export function useQuery<Answer>(
     problem: null,
     queryKey,
   });
-  useEffect(() => {
+  useTask(() => {
     const controller = new AbortController();
     void settle(
       read<Answer>(path, query, controller.signal),

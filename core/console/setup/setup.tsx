@@ -8,6 +8,7 @@ import type { Note, Review, SetupStart } from "../../features/setup/routes.ts";
 import { Refused, request, settle } from "../agent.ts";
 import { Keys, Notes } from "./fields.tsx";
 import { type Schema, type Values, withValue } from "./shapes.ts";
+import { useTask } from "../use_task.ts";
 
 /** The top-level keys of each step. The first step also gets all keys that no step lists. */
 const STEPS: Readonly<Record<string, string[]>> = {
@@ -55,7 +56,7 @@ function Wizard({ start }: { start: SetupStart }) {
   const [found, setFound] = useState<{ of: Values; notes: Note[] } | null>(null);
   const [status, setStatus] = useState({ text: "", busy: false });
   const failed = (thrown: unknown) => setStatus({ text: errorMessage(thrown), busy: false });
-  useEffect(() => {
+  useTask(() => {
     let isLatest = true;
     const reviewed = (answer: Review) => isLatest && setReview({ ...answer, of: values });
     const timer = setTimeout(() => void settle(post<Review>("review", { values }), reviewed, failed), DEBOUNCE_MS);

@@ -49,8 +49,17 @@ function formsOf(page: Page) {
 
 async function createCluster(page: Page, tieBreakerPort: number): Promise<void> {
   const { field, step, more, add, noteAt } = formsOf(page);
-  await field("cluster").fill("my shop");
+  // Of two edits in one frame only the last is reviewed. A late answer for the first would disable the buttons.
+  const reviewed: string[] = [];
+  page.on("request", (request) => void reviewed.push(request.postData() ?? ""));
+  await field("cluster").evaluate(async (input) => {
+    for (const value of ["outdated", "my shop"]) {
+      Object.assign(input, { value }).dispatchEvent(new Event("input", { bubbles: true }));
+      for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+    }
+  });
   await noteAt("cluster", /letters, digits/);
+  assert.deepEqual(reviewed.filter((body) => body.includes("outdated")), []);
   await field("cluster").fill("shop");
   await more("the cluster");
   await field("state").fill("state");
