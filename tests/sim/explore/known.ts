@@ -268,13 +268,12 @@ export const KNOWN: readonly Known[] = [
   {
     history: "discard_of_a_frozen_group",
     fault: mutant("an operator gives up what another server will confirm"),
-    bounds: inTurn("mirrored-and-witness", [
+    bounds: inTurn("mirrored-and-tie-breaker", [
       "freeze server=server1",
       "mirror-link cut",
       "kill server=server1",
       "discard server=server2",
       "crash server=server1",
-      "copy-fails server=server1",
     ]),
   },
   {
