@@ -12,20 +12,23 @@ function withFiles(work: (files: SwitchPidFiles, dir: string) => Promise<void>):
 }
 
 /** A process that looks like a switch and ends by itself. */
-function switchFor(seconds: number): Deno.ChildProcess {
-  return new Deno.Command("sh", {
-    args: ["-c", 'sleep "$1"; true', SWITCH_NAME, String(seconds)],
+async function switchFor(seconds: number): Promise<Deno.ChildProcess> {
+  const child = new Deno.Command("sh", {
+    args: ["-c", 'exec >&-; sleep "$1"; true', SWITCH_NAME, String(seconds)],
     stdin: "null",
-    stdout: "null",
+    stdout: "piped",
     stderr: "null",
   }).spawn();
+  // Once it has closed its output, its command line is set.
+  await new Response(child.stdout).text();
+  return child;
 }
 
 const never = new AbortController().signal;
 
 Deno.test("a new agent waits until the previous agent's switch has exited", () =>
   withFiles(async (files) => {
-    const child = switchFor(0.4);
+    const child = await switchFor(0.4);
     await files.add("failover1", child.pid);
     const ended = child.status;
     const watch = new Stopwatch();
@@ -37,7 +40,7 @@ Deno.test("a new agent waits until the previous agent's switch has exited", () =
 
 Deno.test("the wait for a switch ends at its time limit", () =>
   withFiles(async (files) => {
-    const child = switchFor(30);
+    const child = await switchFor(30);
     await files.add("failover1", child.pid);
     const watch = new Stopwatch();
     await files.waitUntilStopped("failover1", 200, never);
@@ -84,7 +87,7 @@ Deno.test("a new agent also waits for a switch of the preview release", () =>
 
 Deno.test("a PID from an earlier boot that another group's new switch has got is not waited for", () =>
   withFiles(async (earlier, dir) => {
-    const [child, files] = [switchFor(30), new SwitchPidFiles(dir)];
+    const [child, files] = [await switchFor(30), new SwitchPidFiles(dir)];
     await earlier.add("failover1", child.pid);
     assert.equal(await files.runningPid("failover1"), child.pid);
     await files.add("failover2", child.pid);

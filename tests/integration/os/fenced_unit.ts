@@ -3,7 +3,7 @@ import * as freezer from "../../../core/os/linux/freezer.ts";
 import { barOf } from "../../../core/os/linux/unit_bar.ts";
 import { parseUnits } from "../../../core/os/linux/unit_family.ts";
 import { resumeUnits, UnitFence } from "../../../core/os/linux/unit_fence.ts";
-import { kernelHas, targetsOf } from "../../../core/os/linux/unit_reach.ts";
+import { kernelHas, statusOf, targetsOf } from "../../../core/os/linux/unit_reach.ts";
 import { removeIfThere } from "../../../core/os/machine_files.ts";
 import { lacks } from "../../kit/needs.ts";
 import { until } from "../../kit/wait.ts";
@@ -29,6 +29,8 @@ async function service(properties: string, program: string) {
     return child;
   };
   const main = spawn();
+  // A spawn returns before the kernel has renamed the process, and a fence recognizes some programs by their name.
+  await until(`the process is named ${program}`, () => statusOf(main.pid).startsWith(`Name:\t${program}\n`));
   const family = familyWith(main.pid);
   const signal = AbortSignal.timeout(60_000);
   const fence = new UnitFence(name, ":test:", {
