@@ -37,11 +37,6 @@
  * failure (`DataRecord.failures`). A record that is merely later is not enough, because a record from before the
  * failure may arrive after it.
  *
- * If the record lists no other replica, the missed writes are on the volumes that were connected at the failure, and a
- * synchronization with one of them ends the disqualification too. The server notes each peer's last known volume: from
- * a heartbeat or, if none has arrived since the agent started, from an earlier record. That may be out of date. But a
- * replaced volume is assumed never to return, so a peer that has the noted volume later also had it at the failure.
- *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
  * proves that.
@@ -137,7 +132,7 @@ export class Replicas {
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
     const connectedVolumes = replica.together.map((server) =>
-      [server, this.peers.groupReport(server, group)?.copy?.volume ?? durable.volumes[group]?.[server]] as const
+      [server, this.peers.groupReport(server, group)?.copy?.volume] as const
     );
     durable.lacking[group] = Object.fromEntries(
       connectedVolumes.filter((one): one is [string, string] =>

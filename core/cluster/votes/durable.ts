@@ -48,8 +48,8 @@ export interface DurableState {
    */
   data: Record<string, DataRecord>;
   /**
-   * Group -> the last known volumes of the replicas that were connected when the group's local replica failed. The
-   * local replica may lack writes, and counts again only once a data record includes this failure.
+   * Group -> the volumes of the replicas that were connected when the group's local replica failed. The local replica
+   * may lack writes, and counts again only once a data record includes this failure.
    */
   lacking: Record<string, Readonly<Record<string, string>>>;
   /** Group -> each server's volume, according to the latest data record that named one. */

@@ -210,21 +210,6 @@ export const KNOWN: readonly Known[] = [
     bounds: { small: "mirrored-and-tie-breaker", only: ["crash"], budget: 2, haste: ONLY_WHEN_SETTLED },
   },
   {
-    history: "disk_that_fails_before_the_peer_is_heard",
-    fault: {
-      name: "a failed disk notes no volume for a peer that has not been heard",
-      file: "replicas/replicas.ts",
-      from: " ?? durable.volumes[group]?.[server]",
-      to: "",
-    },
-    bounds: inTurn("mirrored-and-witness", [
-      "mirror-link cut",
-      `${CUT} reach=server1,server2`,
-      "crash server=server1",
-      "copy-fails server=server1",
-    ]),
-  },
-  {
     history: "lost_disk_that_knew_who_went_on_alone",
     fault: mutant("a vote that has forgotten who went on alone counts"),
     bounds: inTurn("mirrored-and-witness", ["crash server=server1", UNREACHED, "lose-disk server=server2"]),
@@ -474,7 +459,6 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   frozen_group_that_went_on_alone_and_was_forgotten: "no data is mirrored where a group is frozen alone",
   group_left_by_an_agent_that_lost_its_memory: "what an earlier agent has left is removed at once there",
   volume_replaced_after_writes_that_nobody_recorded: "no copy is replaced there while only it has everything",
-  volume_replaced_before_the_peer_is_heard: "as the one before",
   discard_that_would_come_late: "a second rule holds without its fix",
   epoch_of_a_carrier_that_slept: "without its fix the group is interrupted, which breaks no invariant here",
   epoch_that_a_returning_server_remembers: "as the one before",

@@ -123,14 +123,6 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     to: "isSynced(server)",
   },
   {
-    name: "a failed disk accepts any volume of a peer that it had not heard",
-    within: 1,
-    history: "volume_replaced_before_the_peer_is_heard.txt",
-    file: "replicas/replicas.ts",
-    from: "volumeOf(server, group, this.peers) === volume",
-    to: "(volumeOf(server, group, this.peers) === volume || volume === this.local.durable.volumes[group]?.[server])",
-  },
-  {
     name: "a server that lost its memory believes in its copy",
     within: 1,
     history: "failed_disk_that_a_server_forgets.txt",
