@@ -22,7 +22,10 @@ export interface Replica {
   /** Identifies the volume. The value changes when the volume is replaced or restored from a snapshot. */
   volume: string;
   state: ReplicaState;
-  /** The other servers whose replicas were connected to this one, and up to date, at the time of the report. */
+  /**
+   * The other servers whose replicas were connected to this one, and up to date, at the time of the report. The first
+   * report of a failed disk names those from just before the failure.
+   */
   together: readonly string[];
   /**
    * Present if the mirror has lost another replica and is holding back writes. The number identifies that loss, and is

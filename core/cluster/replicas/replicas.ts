@@ -35,7 +35,8 @@
  * A listed replica can still miss writes if its disk fails while the mirror is connected. It then disqualifies itself
  * (`DurableState.lacking`) until an active server has seen it up to date and has created a record that counts this
  * failure (`DataRecord.failures`). A record that is merely later is not enough, because a record from before the
- * failure may arrive after it.
+ * failure may arrive after it. If the record lists no other replica, the writes may be on a connected one that is not
+ * listed yet. This server knows that only from the report of the failure, which must therefore name it in `together`.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -119,8 +120,9 @@ export class Replicas {
     this.state.outdated.delete(group);
     const { me, durable } = this.local;
     const record = this.local.data.of(group);
-    // A mirror that is starting has no disk yet, which is not a failure.
-    if (replica.state === "up-to-date" || replica.state === "unknown" || before?.state !== "up-to-date") return;
+    // A mirror that is starting has no disk yet, which is not a failure. Its report names no server in `together`.
+    const wasUpToDate = before?.state === "up-to-date" || (before?.state === "unknown" && replica.together.length > 0);
+    if (replica.state === "up-to-date" || replica.state === "unknown" || !wasUpToDate) return;
     // A replica that the known record does not list needs no note of its failure, unless its disk has failed: a record
     // that lists it may still be in flight, and only a failed disk can return looking up to date.
     if (record?.current[me] !== replica.volume && replica.state !== "diskless") return;

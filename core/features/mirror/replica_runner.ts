@@ -64,6 +64,8 @@ export class ReplicaRunner {
   /** The number of holds so far. */
   #holds = 0;
   #volume = "";
+  /** The servers whose replicas were in sync at the latest successful poll. */
+  #together: readonly string[] = [];
   /** The latest report, as JSON. If empty, the result of the next poll is always reported. */
   #reported = "";
   /** A call -> its latest failure, which is reported once. */
@@ -177,12 +179,15 @@ export class ReplicaRunner {
     // No poll has succeeded yet. Peers reject a heartbeat without a volume name, and would take a made-up one for a new
     // volume.
     if (this.#volume === "") return;
+    const together = this.#hold ? [] : state?.together ?? [];
     const replica: Replica = {
       volume: this.#volume,
       state: state?.state ?? "unknown",
-      together: this.#hold ? [] : state?.together ?? [],
+      // No replica is in sync with a failed disk. But those that were may have acknowledged writes that it has missed.
+      together: state?.state === "diskless" ? this.#together : together,
       ...(this.#hold ? { held: this.#hold.number, lostAt: this.#hold.lostAt } : {}),
     };
+    if (state) this.#together = together;
     const text = JSON.stringify(replica);
     if (text === this.#reported) return;
     this.#reported = text;

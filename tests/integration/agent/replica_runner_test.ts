@@ -93,11 +93,45 @@ class FakeMirror implements AsyncDisposable {
 Deno.test("replica: the initial state and each change are reported once", async () => {
   await using mirror = await FakeMirror.start();
   assert.deepEqual(mirror.reported, [{ volume: "vol1", state: "up-to-date", together: ["server2"] }]);
-  await mirror.see({ state: "diskless", together: [] });
+  await mirror.see({ state: "outdated", together: [] });
   await mirror.until(() => mirror.reported.length === 2);
-  assert.deepEqual(mirror.reported[1], { volume: "vol1", state: "diskless", together: [] });
+  assert.deepEqual(mirror.reported[1], { volume: "vol1", state: "outdated", together: [] });
   assert.deepEqual(mirror.calls, ["bringUp"]);
 });
+
+for (const frozen of [false, true]) {
+  Deno.test(`replica: a disk failure names the replicas that were in sync, once${frozen ? ", with held writes" : ""}`, async () => {
+    await using mirror = await FakeMirror.start();
+    await mirror.see({ state: "diskless", together: [], frozen });
+    await mirror.until(() => mirror.reported.length >= 2);
+    await mirror.see({});
+    await mirror.until(() => mirror.reported.length === 3);
+    assert.deepEqual(
+      mirror.reported.slice(1).map(({ state, together }) => [state, together]),
+      [["diskless", ["server2"]], ["diskless", []]],
+    );
+  });
+}
+
+for (
+  const [what, between, together] of [
+    ["a failed poll", undefined, ["server2"]],
+    ["a disconnect", { together: [] }, []],
+    ["a restart of the mirror", { state: "unknown", together: [] }, []],
+  ] as const
+) {
+  Deno.test(`replica: a missing disk after ${what} names ${together[0] ?? "no replica"}`, async () => {
+    await using mirror = await FakeMirror.start();
+    if (!between) mirror.during = () => Promise.reject(new Error("too busy"));
+    await mirror.see(between ?? {});
+    await mirror.until(() => mirror.reported.length === 2);
+    const failure = mirror.see({ state: "diskless", together: [] });
+    mirror.during = () => Promise.resolve();
+    await failure;
+    await mirror.until(() => mirror.reported.length >= 3);
+    assert.deepEqual(mirror.reported[2], { volume: "vol1", state: "diskless", together });
+  });
+}
 
 Deno.test("replica: the mirror is brought up as soon as self-fencing has stopped its group", async () => {
   await using mirror = await FakeMirror.start();

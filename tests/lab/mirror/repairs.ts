@@ -4,11 +4,15 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { failDisk } from "../kernel/lab/drbd.ts";
+import { sleep } from "../../kit/wait.ts";
+import { failDisk, repairDisk } from "../kernel/lab/drbd.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { PARTITION } from "./cluster.ts";
 import { OUT_OF_USE } from "./drbd_events.ts";
 import { cutMirror, type MirrorFault } from "./faults.ts";
+
+/** The longest time between two of an agent's polls of its mirror. */
+const MIRROR_POLL_MS = 5_000;
 
 /** The faults, by their names. */
 export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
@@ -56,6 +60,24 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.baton(standby, "mirror create --yes --overwrite");
     await cluster.recover();
     await cluster.baton(activeServer, `move orders ${standby.name}`);
+  },
+  async "only-current-disk-fails"({ cluster, activeServer, standby }) {
+    // Without its agent, the standby catches up after the cut, but is not recorded as current again.
+    await standby.run("systemctl stop baton");
+    await cluster.network.cut("mirror", activeServer.number);
+    await cluster.drbd(activeServer, /ds:UpToDate\/Outdated/);
+    await cluster.serves(activeServer);
+    await cluster.network.heal();
+    await cluster.until("in sync", () => cluster.observer.all(activeServer, /Connected.*UpToDate\/UpToDate/));
+    await sleep(2 * MIRROR_POLL_MS);
+    // The write that fails here is acknowledged, because the standby has it.
+    await failDisk(activeServer, "write", 1);
+    await cluster.drbd(activeServer, OUT_OF_USE);
+    await repairDisk(activeServer);
+    await cluster.network.cut("mirror", activeServer.number);
+    await cluster.recoverMirror(activeServer, false);
+    await cluster.waits(activeServer, /^copy-lacks$/);
+    await standby.run("systemctl start baton");
   },
   async "create-on-a-used-copy"({ cluster, activeServer, standby }) {
     const create = (guest: Guest, flags = "") => cluster.baton(guest, `mirror create --yes ${flags}`);

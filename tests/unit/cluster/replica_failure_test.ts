@@ -1,0 +1,30 @@
+/** Tests when the only current replica disqualifies itself after the loss of its disk. */
+import assert from "node:assert/strict";
+import { Engine } from "../../../core/cluster/engine.ts";
+import { joinedDurableState } from "../../../core/cluster/votes/durable.ts";
+import { clusterOf } from "../../sim/kinds.ts";
+import { step } from "./quick_disk.ts";
+
+const group = "failover1";
+const spec = clusterOf("two-and-witness", 1, { mirrored: true });
+
+for (
+  const [what, before, together, lacks] of [
+    ["beside a replica in sync", "up-to-date", ["server2"], true],
+    ["beside a replica in sync, after a failed poll", "unknown", ["server2"], true],
+    ["alone", "up-to-date", [], false],
+    ["at the start of the mirror", "unknown", [], false],
+  ] as const
+) {
+  Deno.test(`a replica that loses its disk ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
+    const durable = joinedDurableState("server1");
+    durable.data[group] = { epoch: 1, generation: 1, current: { server1: "vol1" } };
+    const engine = new Engine({ spec, me: "server1", incarnation: "a", durable, remembers: true, nowMs: 0, seed: 1 });
+    step(engine, { type: "swept", group }, 0);
+    for (const copy of [{ state: before }, { state: "diskless", together }, { state: "up-to-date" }] as const) {
+      step(engine, { type: "copy", group, copy: { volume: "vol1", together: [], ...copy } }, 0);
+    }
+    const { why } = engine.view().groups[0]!.servers[0]!;
+    assert.equal(why?.kind === "copy-lacks", lacks, why?.kind);
+  });
+}
