@@ -9,7 +9,7 @@ import { failDisk, repairDisk } from "../kernel/lab/drbd.ts";
 import type { Guest } from "../../kit/guests/guest.ts";
 import { PARTITION } from "./cluster.ts";
 import { OUT_OF_USE } from "./drbd_events.ts";
-import { cutMirror, type MirrorFault } from "./faults.ts";
+import { cutMirror, type MirrorFault, type Scene } from "./faults.ts";
 
 /** The longest time between two of an agent's polls of its mirror. */
 const MIRROR_POLL_MS = 5_000;
@@ -61,23 +61,30 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.recover();
     await cluster.baton(activeServer, `move orders ${standby.name}`);
   },
-  async "only-current-disk-fails"({ cluster, activeServer, standby }) {
-    // Without its agent, the standby catches up after the cut, but is not recorded as current again.
-    await standby.run("systemctl stop baton");
-    await cluster.network.cut("mirror", activeServer.number);
-    await cluster.drbd(activeServer, /ds:UpToDate\/Outdated/);
-    await cluster.serves(activeServer);
-    await cluster.network.heal();
-    await cluster.until("in sync", () => cluster.observer.all(activeServer, /Connected.*UpToDate\/UpToDate/));
-    await sleep(2 * MIRROR_POLL_MS);
-    // The write that fails here is acknowledged, because the standby has it.
-    await failDisk(activeServer, "write", 1);
-    await cluster.drbd(activeServer, OUT_OF_USE);
-    await repairDisk(activeServer);
+  async "only-current-disk-fails"(scene) {
+    const { cluster, activeServer, standby } = scene;
+    await leaveStandbyUnlisted(scene);
+    await failLogDisk(scene);
     await cluster.network.cut("mirror", activeServer.number);
     await cluster.recoverMirror(activeServer, false);
     await cluster.waits(activeServer, /^copy-lacks$/);
     await standby.run("systemctl start baton");
+  },
+  async "only-current-disk-fails-unheard"(scene) {
+    const { cluster, activeServer, standby } = scene;
+    await leaveStandbyUnlisted(scene);
+    await activeServer.run("systemctl restart baton");
+    await cluster.until("the group is online", async () => {
+      return (await cluster.group(activeServer))?.servers.some(({ status }) => status === "online") ?? false;
+    });
+    await failLogDisk(scene);
+    await standby.run("systemctl start baton");
+    await cluster.drbd(standby, /ds:Outdated/);
+    await cluster.recoverMirror(activeServer, false);
+    await inSync(scene);
+    await cluster.waits(activeServer, /^copy-lacks$/);
+    // Only here, because the command on the standby would disconnect the replicas for a moment.
+    await cluster.baton(activeServer, `mirror recover --discard ${standby.name} --yes`);
   },
   async "create-on-a-used-copy"({ cluster, activeServer, standby }) {
     const create = (guest: Guest, flags = "") => cluster.baton(guest, `mirror create --yes ${flags}`);
@@ -145,3 +152,28 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     assert.ok(activeServer.isOn);
   },
 };
+
+/** Stops the standby's agent, and interrupts the mirror. The standby catches up, but is not recorded as current again. */
+async function leaveStandbyUnlisted(scene: Scene): Promise<void> {
+  const { cluster, activeServer, standby } = scene;
+  await standby.run("systemctl stop baton");
+  await cluster.network.cut("mirror", activeServer.number);
+  await cluster.drbd(activeServer, /ds:UpToDate\/Outdated/);
+  await cluster.serves(activeServer);
+  await cluster.network.heal();
+  await inSync(scene);
+}
+
+/** Fails a write on the active server, and repairs the disk. That write is acknowledged, because the standby has it. */
+async function failLogDisk({ cluster, activeServer }: Scene): Promise<void> {
+  await sleep(2 * MIRROR_POLL_MS);
+  await cluster.serves(activeServer);
+  await failDisk(activeServer, "write", 1);
+  await cluster.drbd(activeServer, OUT_OF_USE);
+  await repairDisk(activeServer);
+}
+
+function inSync({ cluster, activeServer }: Scene): Promise<void> {
+  const isInSync = () => cluster.observer.all(activeServer, /Connected.*UpToDate\/UpToDate/);
+  return cluster.until("the replicas are in sync", isInSync);
+}
