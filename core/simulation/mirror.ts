@@ -77,13 +77,15 @@ export class Mirror {
     const disk = this.#disk(machine.name);
     if (!disk || disk.state === "diskless") return "there is no copy here";
     if (discards.length > 0) {
-      this.#discardedServer = discards[0]!;
       // The writes that this replica lacked at the operator's decision are lost, even if the promotion fails.
       const has = new Set(disk.writes);
       this.#acknowledged = this.#acknowledged.filter((write) => has.has(write) || write > this.#lastDiscardableWrite);
-      disk.state = "up-to-date";
-      // The other replica is overwritten when they reconnect.
-      this.#disconnect();
+      // Replicas in sync stay connected. Otherwise the other one is overwritten when they reconnect.
+      if (!this.#connected || !this.#equal(...this.servers) || disk.state !== "up-to-date") {
+        this.#discardedServer = discards[0]!;
+        disk.state = "up-to-date";
+        this.#disconnect();
+      }
       this.#pollAll();
     }
     if (disk.state !== "up-to-date") return OUTDATED_MESSAGE;

@@ -105,12 +105,9 @@ async function resizeActivityLog(
  * Cancels a pending attempt to connect to the peer. It may have been started with `--discard-my-data`, and DRBD would
  * then discard this replica's writes on connecting, even after the replica was used again. A new attempt does not have
  * that flag.
- *
- * After an operator's discard, it also drops an established connection. The voters record that choice only while the
- * mirror holds back writes, and without the record the group would stop again.
  */
 async function stopConnecting(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<MirrorState> {
-  if (state.peer.connection === "Connected" && !context.discards?.length) return state;
+  if (state.peer.connection === "Connected") return state;
   return await dropConnection(context, { from: state });
 }
 

@@ -255,10 +255,14 @@ export class Replicas {
 
   /**
    * Returns whether an operator has chosen this replica and discarded the other replicas' additional writes. The choice
-   * applies only once per activation of the group here, because the others may get ahead again later.
+   * applies only once per activation of the group here, because the others may get ahead again later. It takes
+   * effect when the promotion holds back writes, or at once if this replica is in sync with the discarded ones: it then
+   * has all that they have, and the mirror holds back nothing.
    */
-  #isChosen({ name, discards }: GroupRun, { state, held }: Replica): boolean {
-    return discards.length > 0 && !this.state.chosen.has(name) && state !== "diskless" && held !== undefined;
+  #isChosen({ name, discards }: GroupRun, { state, held, together }: Replica): boolean {
+    const isInSync = state === "up-to-date" && discards.every((server) => together.includes(server));
+    return discards.length > 0 && !this.state.chosen.has(name) && state !== "diskless" &&
+      (held !== undefined || isInSync);
   }
 
   /** Returns the replicas that have every acknowledged write right now, as server -> volume. */

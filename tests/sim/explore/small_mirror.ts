@@ -109,7 +109,11 @@ export class SmallMirror {
     this.demote(world);
     const { name } = server;
     if (this.#state(name) === "diskless") return "there is no copy here";
-    if (discards.length > 0) {
+    if (discards.length > 0 && this.#isInSync()) {
+      for (const [one, { lacks }] of Object.entries(this.replicas)) {
+        if (lacks === "given-up") this.#set(one, { lacks: "nothing" });
+      }
+    } else if (discards.length > 0) {
       this.discarded = discards[0]!;
       const { lacks } = this.#of(name);
       this.#set(name, { state: "up-to-date", lacks: lacks === "given-up" ? "nothing" : lacks });
@@ -211,6 +215,12 @@ export class SmallMirror {
   #state(server: string): ReplicaState {
     const { failed, state } = this.#of(server);
     return failed ? "diskless" : state;
+  }
+
+  /** Whether the replicas are connected and equal. A discard then does not disconnect them. */
+  #isInSync(): boolean {
+    return this.connected &&
+      Object.keys(this.replicas).every((server) => this.#state(server) === "up-to-date" && !this.#of(server).alone);
   }
 
   #isInReach({ servers }: MirrorWorld): boolean {

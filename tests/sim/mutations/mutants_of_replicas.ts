@@ -123,6 +123,14 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     to: "isSynced(server)",
   },
   {
+    name: "a discard is recorded only while the mirror holds back writes",
+    within: 1,
+    history: "discard_while_the_replicas_are_in_sync.txt",
+    file: "replicas/replicas.ts",
+    from: "(held !== undefined || isInSync)",
+    to: "held !== undefined",
+  },
+  {
     name: "a server that lost its memory believes in its copy",
     within: 1,
     history: "failed_disk_that_a_server_forgets.txt",

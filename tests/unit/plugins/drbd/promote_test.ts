@@ -36,13 +36,6 @@ Deno.test("drbd: a pending discard of this replica's writes is cancelled before 
   ]);
 });
 
-Deno.test("drbd: a replica that an operator has chosen is promoted without its connection", async () => {
-  const server = await alone({ connection: "Connected", peerRole: "Secondary", peerDisk: "UpToDate" });
-  await activate(server, ["server2"]);
-  assert.deepEqual(server.commands.slice(0, 2), [CUT, "drbdadm primary md"]);
-  assert.equal(server.commands.at(-1), "drbdadm connect md");
-});
-
 Deno.test("drbd: a mirror that can't try to connect to its peer is used anyway", async () => {
   const server = await alone();
   server.handlers["drbdadm connect md"] = () => ({ status: 1, stderr: "no memory" });
