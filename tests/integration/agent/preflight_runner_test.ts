@@ -62,7 +62,8 @@ const stop = async (...agents: { agent: Agent }[]) => {
 
 Deno.test("an operator's preflight of all servers through one agent shows what would fail on the other", () =>
   withAgents(async (dir) => {
-    const yaml = yamlOf(freePorts(2));
+    // A preflight warns about a machine that is too slow for the timing, as a busy one is for `fast`.
+    const yaml = yamlOf(freePorts(2)).replace("timing: fast", "timing: { detection: 60s }");
     const one = await startAgent(dir, "server1", yaml);
     const two = await startAgent(dir, "server2", yaml);
     try {
