@@ -144,7 +144,7 @@ export class Mirror {
     if (!disk || (disk.state === "diskless") === failed) return;
     if (failed) disk.wasInconsistent = disk.state === "inconsistent";
     disk.state = failed ? "diskless" : disk.wasInconsistent ? "inconsistent" : "up-to-date";
-    Object.assign(disk, { noticed: null, remembered: false, hasFailed: failed || disk.hasFailed });
+    Object.assign(disk, { noticed: null, remembered: false, resynced: false, hasFailed: failed || disk.hasFailed });
     if (this.#resync?.from === server || this.#resync?.to === server) this.#resync = null;
     // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect();
@@ -213,11 +213,12 @@ export class Mirror {
     return this.world.machines.find(({ name }) => name === server);
   }
 
-  #replicaView(server: string, { volume, state, held }: MirroredDisk): Replica {
+  #replicaView(server: string, { volume, state, held, resynced }: MirroredDisk): Replica {
     const together = this.#connected
       ? this.servers.filter((other) => other !== server && this.#disk(other)?.state === "up-to-date")
       : [];
-    return { volume, state, together, ...(held === null ? {} : { held }) };
+    const isResynced = resynced && state === "up-to-date" && together.length > 0;
+    return { volume, state, together, ...(isResynced ? { resynced } : {}), ...(held === null ? {} : { held }) };
   }
 
   #pollAll(): void {
@@ -345,6 +346,7 @@ export class Mirror {
   #finishResync({ from, to }: { from: string; to: string }): void {
     const { writes, generation, former } = this.#disk(from)!;
     Object.assign(this.#disk(to)!, { writes: [...writes], generation, former: [...former], state: "up-to-date" });
+    this.#disk(to)!.resynced = true;
     this.#resync = null;
     if (this.#discardedServer === to) this.#discardedServer = null;
     this.#pollAll();
@@ -440,6 +442,8 @@ interface MirroredDisk {
   noticed: number | null;
   /** True once the server has persisted that this disk failed. */
   remembered: boolean;
+  /** True if a resync has overwritten it since it last failed. */
+  resynced: boolean;
   /** True if it has failed at any time. */
   hasFailed: boolean;
   /**
@@ -469,6 +473,7 @@ function newDisk(volume: string, state: ReplicaState, generation: number): Mirro
     lastReported: null,
     noticed: null,
     remembered: false,
+    resynced: false,
     hasFailed: false,
     wasInconsistent: false,
     writesOnLostVolume: [],

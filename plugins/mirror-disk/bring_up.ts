@@ -19,7 +19,7 @@ import {
   splitBrainsIn,
 } from "./commands.ts";
 import { hasMarker, mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
-import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
+import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, RESYNCED_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import { type MirrorDiskOptions, volumesIn } from "./options.ts";
 import { writesResume } from "./progress.ts";
 import { isOurs, nodeIdIn, resourceFile } from "./resource_file.ts";
@@ -64,6 +64,7 @@ async function attachAndConnect(context: Context): Promise<void> {
     await drbdadmUntil(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
     return;
   }
+  if (state === undefined || replicaState(state.disk) === "diskless") await removeMarker(context, RESYNCED_FILE);
   if (await adjust(context, state)) appliedFilesIn(context).set(context.name, text);
 }
 
@@ -203,6 +204,8 @@ export async function readReplicaState(context: Context): Promise<CopyLook> {
   // Read in this order, so that a replica that is being recreated is never reported with its old ID and new state.
   const state = await readState(context);
   const volume = await volumeIdentityOf(context);
+  // Also after the state: the marker from before a failure is removed before the disk is attached again.
+  const isResynced = await hasMarker(context, RESYNCED_FILE);
   if (await checkSplitBrain(context, state)) splitBrainsIn(context.memory).add(context.name);
   else splitBrainsIn(context.memory).delete(context.name);
   if (state === undefined || !hasAllVolumes(context, state)) {
@@ -217,6 +220,7 @@ export async function readReplicaState(context: Context): Promise<CopyLook> {
     state: failed ? "diskless" : replicaState(state.disk),
     together: isTogether ? servers.map(({ name }) => name).filter((name) => name !== server) : [],
     frozen: state.suspended.includes("fencing"),
+    ...isTogether && isResynced ? { resynced: true } : {},
   };
 }
 

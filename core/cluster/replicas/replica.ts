@@ -28,6 +28,11 @@ export interface Replica {
    */
   together: readonly string[];
   /**
+   * Present if the replicas are in sync, and the mirror has overwritten this one with the other's newer data since its
+   * disk was attached.
+   */
+  resynced?: true;
+  /**
    * Present if the mirror has lost another replica and is holding back writes. The number identifies that loss, and is
    * higher for each one. The mirror acknowledges no write until it gets the command `resume-writes` with this number.
    */

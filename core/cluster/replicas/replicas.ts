@@ -37,6 +37,9 @@
  * failure (`DataRecord.failures`). A record that is merely later is not enough, because a record from before the
  * failure may arrive after it. If the record lists no other replica, the writes may be on a connected one that is not
  * listed yet. This server knows that only from the report of the failure, which must therefore name it in `together`.
+ * The mirror overwrites a replica only from one whose data generation descends from its own. While this replica is the
+ * only one that may be used, such a generation arises only on the volume that took the missed writes. So being
+ * overwritten (`Replica.resynced`) proves that the writes are back, even if the other server's agent is unreachable.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -198,7 +201,8 @@ export class Replicas {
   /**
    * Clears the local replica's `lacking` flag once the mirror has synchronized it with a complete replica. If the
    * record lists other replicas, one of them is complete. Otherwise the missing writes went to the replicas that were
-   * connected when this one failed, and these prove nothing if their volume has been replaced.
+   * connected when this one failed. These prove nothing if their volume has been replaced, so either the mirror must
+   * have copied from them, or their agent must report the same volume.
    */
   #clearLackingIfResynced(group: string, replica: Replica): void {
     const { me, durable: { lacking } } = this.local;
@@ -210,9 +214,8 @@ export class Replicas {
     const { peers } = this;
     const isSynced = (server: string) => isSyncedWith(server, { group, copy: replica, record, peers });
     const connectedVolumes = Object.entries(lacking[group]);
-    const isComplete = others.length > 0
-      ? others.every(isSynced)
-      : connectedVolumes.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
+    const isComplete = others.length > 0 ? others.every(isSynced) : replica.resynced ||
+      connectedVolumes.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
     if (!isComplete) return;
     delete lacking[group];
     this.local.markDirty();

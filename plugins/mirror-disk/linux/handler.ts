@@ -10,7 +10,7 @@
  *
  * @module
  */
-import { DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "../metadata.ts";
+import { DISK_FAILED_FILE, LEAVING_FILE, RESYNCED_FILE, SPLIT_BRAIN_FILE } from "../metadata.ts";
 
 /** The name of the script in the mirror's directory. */
 export const HANDLER_FILE = "handler";
@@ -46,6 +46,10 @@ case $1 in
       drbdadm disconnect --force "$DRBD_RESOURCE"
       if [ -e "$folder/${ABANDON_FILE}" ]; then /bin/sh "$folder/${ABANDON_FILE}"; fi
     } </dev/null >/dev/null 2>&1 &)
+    exit 0
+    ;;
+  after-resync-target)
+    : >"$folder/${RESYNCED_FILE}"
     exit 0
     ;;
   *)

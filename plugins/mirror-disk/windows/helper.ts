@@ -15,6 +15,7 @@ import {
   LEAVING_FILE,
   PARTITION_FILE,
   REPLICA_MARKERS,
+  RESYNCED_FILE,
   SPLIT_BRAIN_FILE,
   volumeFile,
 } from "../metadata.ts";
@@ -43,6 +44,7 @@ export async function runHelper(parts: HelperParts, event: string, argument = ""
   else if (event === "remove") await remove(parts, argument);
   else if (event === "adopt-marks") await adoptMarkers(parts);
   else if (event === "local-io-error") await markDiskFailed(parts);
+  else if (event === "after-resync-target") await files.write(join(directory, RESYNCED_FILE), "");
   // The agent watches the directory, and reads the state at once when anything in it changes.
   else await files.write(join(directory, event === "split-brain" ? SPLIT_BRAIN_FILE : "news"), "");
   if (event === "unfence-peer") await continueDetached(parts, "read-volumes");

@@ -101,14 +101,14 @@ Deno.test("mirror: a disk that was detached on purpose does not count as failed"
   });
 });
 
-Deno.test("mirror: a disk failure and a split brain each leave a marker file", async () => {
+Deno.test("mirror: a disk failure, a split brain and a resynchronization each leave a marker file", async () => {
   await withRequests(async (directory) => {
-    for (const event of ["split-brain", "local-io-error", "after-resync-target"]) {
+    for (const event of ["split-brain", "local-io-error", "after-resync-target", "unfence-peer"]) {
       const { code } = await new Deno.Command("/bin/sh", { args: [join(directory, "handler"), event] }).output();
       assert.equal(code, 0);
     }
     const left = Array.from(Deno.readDirSync(directory), ({ name }) => name).sort();
-    assert.deepEqual(left, ["disk-failed", "handler", "news", "two-histories"]);
+    assert.deepEqual(left, ["disk-failed", "handler", "news", "resynced", "two-histories"]);
   });
 });
 

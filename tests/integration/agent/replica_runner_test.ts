@@ -99,6 +99,13 @@ Deno.test("replica: the initial state and each change are reported once", async 
   assert.deepEqual(mirror.calls, ["bringUp"]);
 });
 
+Deno.test("replica: a resynchronization is reported", async () => {
+  await using mirror = await FakeMirror.start();
+  await mirror.see({ resynced: true });
+  await mirror.until(() => mirror.reported.length === 2);
+  assert.equal(mirror.reported[1]!.resynced, true);
+});
+
 for (const frozen of [false, true]) {
   Deno.test(`replica: a disk failure names the replicas that were in sync, once${frozen ? ", with held writes" : ""}`, async () => {
     await using mirror = await FakeMirror.start();

@@ -67,10 +67,10 @@ Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has detach
   await runHelper(one.parts, "local-io-error");
   await one.leave(false);
   assert.deepEqual([one.marks(), one.server.commands], [[], []]);
-  for (const event of ["local-io-error", "split-brain", "unfence-peer"]) {
+  for (const event of ["local-io-error", "split-brain", "after-resync-target", "unfence-peer"]) {
     assert.equal(await runHelper(one.parts, event), 0);
   }
-  assert.deepEqual([one.marks(), one.server.commands], [["disk-failed", "news", "two-histories"], [
+  assert.deepEqual([one.marks(), one.server.commands], [["disk-failed", "news", "resynced", "two-histories"], [
     "drbdadm disconnect --force md",
     "helper abandon",
     "helper read-volumes",

@@ -68,6 +68,8 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.network.cut("mirror", activeServer.number);
     await cluster.recoverMirror(activeServer, false);
     await cluster.waits(activeServer, /^copy-lacks$/);
+    await cluster.network.heal();
+    await cluster.serves(activeServer);
     await standby.run("systemctl start baton");
   },
   async "only-current-disk-fails-unheard"(scene) {
@@ -78,13 +80,9 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
       return (await cluster.group(activeServer))?.servers.some(({ status }) => status === "online") ?? false;
     });
     await failLogDisk(scene);
-    await standby.run("systemctl start baton");
-    await cluster.drbd(standby, /ds:Outdated/);
     await cluster.recoverMirror(activeServer, false);
-    await inSync(scene);
-    await cluster.waits(activeServer, /^copy-lacks$/);
-    // Only here, because the command on the standby would disconnect the replicas for a moment.
-    await cluster.baton(activeServer, `mirror recover --discard ${standby.name} --yes`);
+    await cluster.serves(activeServer);
+    await standby.run("systemctl start baton");
   },
   async "create-on-a-used-copy"({ cluster, activeServer, standby }) {
     const create = (guest: Guest, flags = "") => cluster.baton(guest, `mirror create --yes ${flags}`);

@@ -128,8 +128,8 @@ export class Fingerprints {
     this.#add((cut ? 1 : 0) + (connected ? 2 : 0));
     this.#add(word(`${primary} ${promoting} ${copying} ${discarded}`));
     for (const server of world.servers) {
-      const { state, failed, alone, lacks, held } = replicas[server.name]!;
-      this.#add(word(`${state} ${failed} ${alone} ${lacks}`));
+      const { state, failed, resynced, alone, lacks, held } = replicas[server.name]!;
+      this.#add(word(`${state} ${failed} ${resynced} ${alone} ${lacks}`));
       const known = server.engine?.state().copies;
       // For hold IDs, only equality matters.
       const seen = known?.seen.get(GROUP)?.held ?? null;

@@ -15,6 +15,8 @@ export interface SmallReplica {
   /** Its state when its disk works. */
   state: Exclude<ReplicaState, "diskless" | "unknown">;
   failed: boolean;
+  /** True if a resync has overwritten it since it last failed. */
+  resynced: boolean;
   /** True if it has continued without the other replica since they were last equal. */
   alone: boolean;
   /**
@@ -66,6 +68,7 @@ export class SmallMirror {
       volume: 1,
       state: "up-to-date",
       failed: false,
+      resynced: false,
       alone: false,
       lacks: "nothing",
       held: null,
@@ -93,13 +96,14 @@ export class SmallMirror {
 
   /** Polls the replica of a server for its agent. */
   poll(world: MirrorWorld, server: Server): void {
-    const { volume, held } = this.#of(server.name);
+    const { volume, held, resynced } = this.#of(server.name);
     const other = this.#other(server.name);
     const together = this.connected && this.#state(other) === "up-to-date" ? [other] : [];
     world.poll(server, {
       volume: `${volumesOf(server.name)}-${volume}`,
       state: this.#state(server.name),
       together,
+      ...(resynced && together.length > 0 && this.#state(server.name) === "up-to-date" ? { resynced } : {}),
       ...(held === null ? {} : { held }),
     });
   }
@@ -167,7 +171,7 @@ export class SmallMirror {
 
   /** Fails the disk of a server, or brings it back with its earlier data. */
   fail(world: MirrorWorld, server: string, failed: boolean): void {
-    this.#set(server, { failed });
+    this.#set(server, { failed, resynced: false });
     this.copying = null;
     // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect(world);
@@ -185,7 +189,14 @@ export class SmallMirror {
   replace(world: MirrorWorld, server: string): void {
     this.#disconnect(world);
     const volume = this.#of(server).volume + 1;
-    this.#set(server, { volume, state: "inconsistent", failed: false, alone: false, lacks: "confirmed" });
+    this.#set(server, {
+      volume,
+      state: "inconsistent",
+      failed: false,
+      resynced: false,
+      alone: false,
+      lacks: "confirmed",
+    });
     this.#pollAll(world);
   }
 
@@ -313,7 +324,7 @@ export class SmallMirror {
   #copied(world: MirrorWorld, to: string): void {
     const from = this.#other(to);
     this.#set(from, { alone: false });
-    this.#set(to, { state: "up-to-date", alone: false, lacks: this.#of(from).lacks });
+    this.#set(to, { state: "up-to-date", resynced: true, alone: false, lacks: this.#of(from).lacks });
     this.copying = null;
     if (this.discarded === to) this.discarded = null;
     this.#pollAll(world);

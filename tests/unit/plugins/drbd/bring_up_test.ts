@@ -105,6 +105,23 @@ Deno.test("drbd: a disk that self-fencing detached is reattached once its data i
   assert.deepEqual([server.commands, server.files.has(`${DIRECTORY}/leaving`)], [["drbdadm adjust md"], false]);
 });
 
+Deno.test("drbd: a resynchronization counts while the replicas are in sync, until the disk is attached again", async () => {
+  const server = new FakeMirrorServer();
+  const isResynced = async () => (await readReplicaState(server.context())).resynced ?? false;
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "UpToDate", connection: "Connected" });
+  server.setState({});
+  assert.equal(await isResynced(), false);
+  server.files.set(`${DIRECTORY}/resynced`, "");
+  server.setState({ connection: "StandAlone" });
+  assert.equal(await isResynced(), false);
+  await bringUp(server.context());
+  assert.equal(await isResynced(), true);
+  server.setState({ disk: "Diskless" });
+  await bringUp(server.context());
+  assert.deepEqual((await readReplicaState(server.context())).together, ["server2"]);
+  assert.equal(await isResynced(), false);
+});
+
 Deno.test("drbd: a failed disk and diverged replicas wait for an operator, and a foreign resource file is kept", async () => {
   for (const mark of ["disk-failed", "two-histories"]) {
     const server = new FakeMirrorServer();
