@@ -460,6 +460,7 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   group_left_by_an_agent_that_lost_its_memory: "what an earlier agent has left is removed at once there",
   volume_replaced_after_writes_that_nobody_recorded: "no copy is replaced there while only it has everything",
   discard_while_the_replicas_are_in_sync: "it begins with a wait for an operator, which counts as a violation there",
+  only_current_disk_that_resynchronizes: "without its fix the group waits for an agent, which returns in the end",
   discard_that_would_come_late: "a second rule holds without its fix",
   epoch_of_a_carrier_that_slept: "without its fix the group is interrupted, which breaks no invariant here",
   epoch_that_a_returning_server_remembers: "as the one before",

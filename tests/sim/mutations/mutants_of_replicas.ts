@@ -123,14 +123,6 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     to: "isSynced(server)",
   },
   {
-    name: "a replica that has resynchronized from its peer still waits for the peer's agent",
-    within: 1,
-    history: "only_current_disk_that_resynchronizes.txt",
-    file: "replicas/replicas.ts",
-    from: ": replica.resynced ||",
-    to: ":",
-  },
-  {
     name: "a replica counts as resynchronized when it has filled a blank one",
     within: 1,
     history: "volume_replaced_after_writes_that_nobody_recorded.txt",
