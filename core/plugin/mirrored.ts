@@ -34,10 +34,7 @@ export interface CopyLook {
   state: "up-to-date" | "outdated" | "inconsistent" | "diskless" | "unknown";
   /** The other servers whose replicas were connected and had every write at that moment. */
   together: readonly string[];
-  /**
-   * Present if the replicas are in sync, and the mirror has overwritten this one with the other's newer data since its
-   * disk was attached.
-   */
+  /** Present if the replicas are in sync, and the mirror has copied to this one since its disk was attached. */
   resynced?: true;
   /** True if the mirror acknowledges no writes until it is told to resume. */
   frozen: boolean;

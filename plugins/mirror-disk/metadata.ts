@@ -54,7 +54,7 @@ export const SPLIT_BRAIN_FILE = "two-histories";
 /** Exists while this server's replica is out of use because its disk has failed. */
 export const DISK_FAILED_FILE = "disk-failed";
 
-/** Exists if this replica has been resynchronized from the other one since its disk was attached. */
+/** Exists if this replica has been resynchronized from the other one since its disk failed or was attached. */
 export const RESYNCED_FILE = "resynced";
 
 /** Its content changes with each `baton mirror create`, so that the agent reads the volume's ID from the disk again. */

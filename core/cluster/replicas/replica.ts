@@ -27,10 +27,7 @@ export interface Replica {
    * report of a failed disk names those from just before the failure.
    */
   together: readonly string[];
-  /**
-   * Present if the replicas are in sync, and the mirror has overwritten this one with the other's newer data since its
-   * disk was attached.
-   */
+  /** Present if the replicas are in sync, and the mirror has copied to this one since its disk was attached. */
   resynced?: true;
   /**
    * Present if the mirror has lost another replica and is holding back writes. The number identifies that loss, and is

@@ -37,9 +37,9 @@
  * failure (`DataRecord.failures`). A record that is merely later is not enough, because a record from before the
  * failure may arrive after it. If the record lists no other replica, the writes may be on a connected one that is not
  * listed yet. This server knows that only from the report of the failure, which must therefore name it in `together`.
- * The mirror overwrites a replica only from one whose data generation descends from its own. While this replica is the
- * only one that may be used, such a generation arises only on the volume that took the missed writes. So being
- * overwritten (`Replica.resynced`) proves that the writes are back, even if the other server's agent is unreachable.
+ * The writes are back if the mirror has since overwritten this replica from that one (`Replica.resynced`), even if the
+ * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
+ * this does not count if that agent has reported another volume. If it could not, the loss goes unnoticed.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -214,7 +214,10 @@ export class Replicas {
     const { peers } = this;
     const isSynced = (server: string) => isSyncedWith(server, { group, copy: replica, record, peers });
     const connectedVolumes = Object.entries(lacking[group]);
-    const isComplete = others.length > 0 ? others.every(isSynced) : replica.resynced ||
+    const isReplaced = connectedVolumes.some(([server, volume]) =>
+      (peers.groupReport(server, group)?.copy?.volume ?? volume) !== volume
+    );
+    const isComplete = others.length > 0 ? others.every(isSynced) : (replica.resynced && !isReplaced) ||
       connectedVolumes.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
     if (!isComplete) return;
     delete lacking[group];

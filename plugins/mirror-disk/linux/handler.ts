@@ -39,6 +39,7 @@ case $1 in
   local-io-error)
     if [ -e "$folder/${LEAVING_FILE}" ]; then exit 0; fi
     : >"$folder/${DISK_FAILED_FILE}"
+    rm -f "$folder/${RESYNCED_FILE}"
     # A sync of everything would wait for this very mirror.
     timeout 1 sync "$folder/${DISK_FAILED_FILE}" "$folder" 2>/dev/null
     # The other server must hold back its writes. DRBD waits for this script, so it can't disconnect before the end.

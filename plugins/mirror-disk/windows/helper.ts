@@ -98,6 +98,7 @@ async function markDiskFailed(parts: HelperParts): Promise<void> {
   try {
     using mark = await Deno.create(join(directory, DISK_FAILED_FILE));
     await mark.sync();
+    await Deno.remove(join(directory, RESYNCED_FILE)).catch(() => {});
   } finally {
     // Disconnect, so that the peer suspends its writes. Detached, because DRBD can't disconnect before this handler
     // exits.

@@ -109,6 +109,8 @@ Deno.test("mirror: a disk failure, a split brain and a resynchronization each le
     }
     const left = Array.from(Deno.readDirSync(directory), ({ name }) => name).sort();
     assert.deepEqual(left, ["disk-failed", "handler", "news", "resynced", "two-histories"]);
+    await new Deno.Command("/bin/sh", { args: [join(directory, "handler"), "local-io-error"] }).output();
+    await assert.rejects(Deno.stat(join(directory, "resynced")), Deno.errors.NotFound);
   });
 });
 

@@ -75,6 +75,8 @@ Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has detach
     "helper abandon",
     "helper read-volumes",
   ]]);
+  await runHelper(one.parts, "local-io-error");
+  assert.deepEqual(one.marks(), ["disk-failed", "news", "two-histories"]);
 });
 
 Deno.test("windrbd: the writes that wait for a failed disk fail, also without an agent", async () => {

@@ -127,8 +127,8 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     within: 1,
     history: "volume_replaced_after_writes_that_nobody_recorded.txt",
     file: "replicas/replicas.ts",
-    from: ": replica.resynced ||",
-    to: ": replica.together.length > 0 ||",
+    from: "(replica.resynced && !isReplaced)",
+    to: "replica.together.length > 0",
   },
   {
     name: "a discard is recorded only while the mirror holds back writes",

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Engine } from "../../../core/cluster/engine.ts";
 import { joinedDurableState } from "../../../core/cluster/votes/durable.ts";
+import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { step } from "./quick_disk.ts";
 
@@ -26,5 +27,32 @@ for (
     }
     const { why } = engine.view().groups[0]!.servers[0]!;
     assert.equal(why?.kind === "copy-lacks", lacks, why?.kind);
+  });
+}
+
+for (
+  const [what, peerVolume, resynced, lacks] of [
+    ["has been overwritten from its peer", "volume 2", true, false],
+    ["is merely in sync with its peer", "volume 2", undefined, true],
+    ["has been overwritten from a restored snapshot", "snapshot", true, true],
+  ] as const
+) {
+  Deno.test(`without the peer's agent, a failed replica that ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
+    const world = new World(spec, 1);
+    const [own, peer] = [world.machine("server1"), world.machine("server2")];
+    const report = (copy) =>
+      own.deliver({ type: "copy", group, copy: { volume: "volume 1", together: ["server2"], ...copy } });
+    world.startAll();
+    world.run(10_000);
+    world.mirrors.get(group)!.cut = true;
+    world.run(10_000);
+    report({ state: "diskless" });
+    world.run(10_000);
+    peer.deliver({ type: "copy", group, copy: { volume: peerVolume, state: "outdated", together: [] } });
+    world.run(2_000);
+    peer.crash();
+    world.run(10_000);
+    report({ state: "up-to-date", resynced });
+    assert.equal(group in own.engine!.state().durable.lacking, lacks);
   });
 }
