@@ -34,7 +34,10 @@ export interface CopyLook {
   state: "up-to-date" | "outdated" | "inconsistent" | "diskless" | "unknown";
   /** The other servers whose replicas were connected and had every write at that moment. */
   together: readonly string[];
-  /** Present if the replicas are in sync, and the mirror has copied to this one since its disk was attached. */
+  /**
+   * Present if the mirror has copied to this replica since its disk was attached, the replicas are in sync, and the
+   * other one is not in use.
+   */
   resynced?: true;
   /** True if the mirror acknowledges no writes until it is told to resume. */
   frozen: boolean;

@@ -217,7 +217,7 @@ export class Mirror {
     const together = this.#connected
       ? this.servers.filter((other) => other !== server && this.#disk(other)?.state === "up-to-date")
       : [];
-    const isResynced = resynced && state === "up-to-date" && together.length > 0;
+    const isResynced = resynced && state === "up-to-date" && together.some((other) => other !== this.#primary);
     return { volume, state, together, ...(isResynced ? { resynced } : {}), ...(held === null ? {} : { held }) };
   }
 

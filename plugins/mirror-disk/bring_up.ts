@@ -220,7 +220,8 @@ export async function readReplicaState(context: Context): Promise<CopyLook> {
     state: failed ? "diskless" : replicaState(state.disk),
     together: isTogether ? servers.map(({ name }) => name).filter((name) => name !== server) : [],
     frozen: state.suspended.includes("fencing"),
-    ...isTogether && isResynced ? { resynced: true } : {},
+    // A primary peer runs the group under a record that this server may not know, and must not be disturbed.
+    ...isTogether && isResynced && state.peer.role !== "Primary" ? { resynced: true } : {},
   };
 }
 

@@ -27,7 +27,10 @@ export interface Replica {
    * report of a failed disk names those from just before the failure.
    */
   together: readonly string[];
-  /** Present if the replicas are in sync, and the mirror has copied to this one since its disk was attached. */
+  /**
+   * Present if the mirror has copied to this replica since its disk was attached, the replicas are in sync, and the
+   * other one is not in use.
+   */
   resynced?: true;
   /**
    * Present if the mirror has lost another replica and is holding back writes. The number identifies that loss, and is

@@ -99,11 +99,13 @@ export class SmallMirror {
     const { volume, held, resynced } = this.#of(server.name);
     const other = this.#other(server.name);
     const together = this.connected && this.#state(other) === "up-to-date" ? [other] : [];
+    const isResynced = resynced && together.length > 0 && this.#state(server.name) === "up-to-date" &&
+      this.primary !== other;
     world.poll(server, {
       volume: `${volumesOf(server.name)}-${volume}`,
       state: this.#state(server.name),
       together,
-      ...(resynced && together.length > 0 && this.#state(server.name) === "up-to-date" ? { resynced } : {}),
+      ...(isResynced ? { resynced } : {}),
       ...(held === null ? {} : { held }),
     });
   }

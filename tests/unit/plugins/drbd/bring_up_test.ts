@@ -116,7 +116,9 @@ Deno.test("drbd: a resynchronization counts while the replicas are in sync, unti
   assert.equal(await isResynced(), false);
   await bringUp(server.context());
   assert.equal(await isResynced(), true);
-  server.setState({ disk: "Diskless" });
+  server.setState({ peerRole: "Primary" });
+  assert.equal(await isResynced(), false);
+  server.setState({ disk: "Diskless", peerRole: "Secondary" });
   await bringUp(server.context());
   assert.deepEqual((await readReplicaState(server.context())).together, ["server2"]);
   assert.equal(await isResynced(), false);
