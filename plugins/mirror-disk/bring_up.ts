@@ -64,7 +64,10 @@ async function attachAndConnect(context: Context): Promise<void> {
     await drbdadmUntil(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
     return;
   }
-  if (state === undefined || replicaState(state.disk) === "diskless") await removeMarker(context, RESYNCED_FILE);
+  if (state === undefined || replicaState(state.disk) === "diskless") {
+    // A read-only state disk must not keep the replica detached. This server can't claim a group then.
+    await removeMarker(context, RESYNCED_FILE).catch((error: Error) => context.log.warn(error.message));
+  }
   if (await adjust(context, state)) appliedFilesIn(context).set(context.name, text);
 }
 

@@ -39,7 +39,7 @@
  * listed yet. This server knows that only from the report of the failure, which must therefore name it in `together`.
  * The writes are back if the mirror has since overwritten this replica from that one (`Replica.resynced`), even if the
  * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
- * this does not count if that agent has reported another volume. If it could not, the loss goes unnoticed.
+ * this does not count if that agent has reported another volume. If it is unreachable, that goes unnoticed.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -205,7 +205,7 @@ export class Replicas {
    * have copied from them, or their agent must report the same volume.
    */
   #clearLackingIfResynced(group: string, replica: Replica): void {
-    const { me, durable: { lacking } } = this.local;
+    const { me, durable: { lacking, volumes } } = this.local;
     const record = this.local.data.of(group);
     if (lacking[group] === undefined || replica.state !== "up-to-date" || record?.current[me] !== replica.volume) {
       return;
@@ -214,7 +214,7 @@ export class Replicas {
     const { peers } = this;
     const isSynced = (server: string) => isSyncedWith(server, { group, copy: replica, record, peers });
     const connectedVolumes = Object.entries(lacking[group]);
-    const isReplaced = connectedVolumes.some(([server, volume]) =>
+    const isReplaced = Object.entries({ ...volumes[group], ...lacking[group] }).some(([server, volume]) =>
       (peers.groupReport(server, group)?.copy?.volume ?? volume) !== volume
     );
     const isComplete = others.length > 0 ? others.every(isSynced) : (replica.resynced && !isReplaced) ||

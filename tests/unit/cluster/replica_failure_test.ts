@@ -31,10 +31,11 @@ for (
 }
 
 for (
-  const [what, peerVolume, resynced, lacks] of [
+  const [what, peerVolume, resynced, lacks, failures = 1] of [
     ["has been overwritten from its peer", "volume 2", true, false],
     ["is merely in sync with its peer", "volume 2", undefined, true],
     ["has been overwritten from a restored snapshot", "snapshot", true, true],
+    ["has failed again, and has been overwritten from a snapshot", "snapshot", true, true, 2],
   ] as const
 ) {
   Deno.test(`without the peer's agent, a failed replica that ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
@@ -52,6 +53,7 @@ for (
     world.run(2_000);
     peer.crash();
     world.run(10_000);
+    if (failures === 2) { for (const state of ["up-to-date", "diskless"]) report({ state }); }
     report({ state: "up-to-date", resynced });
     assert.equal(group in own.engine!.state().durable.lacking, lacks);
   });

@@ -124,6 +124,16 @@ Deno.test("drbd: a resynchronization counts while the replicas are in sync, unti
   assert.equal(await isResynced(), false);
 });
 
+Deno.test("drbd: the disk is attached although the marker of a resynchronization can't be removed", async () => {
+  const server = new FakeMirrorServer();
+  server.files.set(`${DIRECTORY}/resynced`, "");
+  server.handlers[`rm -f ${DIRECTORY}/resynced`] = () => ({ status: 1, stderr: "Read-only file system" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "UpToDate" });
+  server.setState({ disk: "Diskless" });
+  await bringUp(server.context());
+  assert.deepEqual([server.state?.disk, server.files.has(`${DIRECTORY}/resynced`)], ["UpToDate", true]);
+});
+
 Deno.test("drbd: a failed disk and diverged replicas wait for an operator, and a foreign resource file is kept", async () => {
   for (const mark of ["disk-failed", "two-histories"]) {
     const server = new FakeMirrorServer();

@@ -132,7 +132,7 @@ export class FakeMirrorServer {
     if (program === "blockdev" && !(`${program} ${args.join(" ")}` in this.handlers)) return {};
     if (program === "drbdadm" && args[0] === "sh-nop") return this.handlers["drbdadm sh-nop"]?.() ?? {};
     if (program === "uname" || (program === "lsblk" && !args.includes("--paths"))) return { stdout: "server1\n" };
-    if (program === "rm") {
+    if (program === "rm" && !(`rm ${args.join(" ")}` in this.handlers)) {
       this.files.delete(args.at(-1)!);
       return {};
     }
