@@ -11,6 +11,8 @@ export async function withSandbox(
   const sandbox = await startSandbox(settings.topology ?? vipTopology(), settings.options);
   const client = clientFor(sandbox, sandbox.servers[0]!);
   try {
+    // A new client reads the shared AWS files in the background, which would outlive a test that sends nothing.
+    await client.config.userAgentAppId();
     await test(sandbox, client);
   } finally {
     client.destroy();
