@@ -84,6 +84,21 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.serves(activeServer);
     await standby.run("systemctl start baton");
   },
+  async "only-current-disk-fails-stopped"(scene) {
+    const { cluster, activeServer, standby } = scene;
+    await leaveStandbyUnlisted(scene);
+    await cluster.baton(activeServer, "stop orders");
+    await sleep(2 * MIRROR_POLL_MS);
+    // Nothing touches an idle disk, so DRBD notices the failure only when the group starts.
+    await failDisk(activeServer, "metadata write");
+    await cluster.baton(activeServer, "start orders --wait 0");
+    await cluster.drbd(activeServer, OUT_OF_USE);
+    await sleep(2 * MIRROR_POLL_MS);
+    await repairDisk(activeServer);
+    await cluster.recoverMirror(activeServer, false);
+    await cluster.serves(activeServer);
+    await standby.run("systemctl start baton");
+  },
   async "create-on-a-used-copy"({ cluster, activeServer, standby }) {
     const create = (guest: Guest, flags = "") => cluster.baton(guest, `mirror create --yes ${flags}`);
     await assert.rejects(create(activeServer, "--overwrite"), /is\s+using\s+the\s+mirror/);
