@@ -39,6 +39,11 @@ export interface CopyLook {
    * other one is not in use.
    */
   resynced?: true;
+  /**
+   * Present at the first look at a failed disk, if the previous look saw both replicas in sync and unused, and this
+   * server has not used the mirror since.
+   */
+  failedIdle?: true;
   /** True if the mirror acknowledges no writes until it is told to resume. */
   frozen: boolean;
 }

@@ -62,6 +62,9 @@ export class Mirror {
     const pollId = ++disk.polls;
     const { runId } = machine;
     const replica = this.#replicaView(machine.name, disk);
+    const isUnused = this.#primary === null && this.#deposed === null;
+    if (replica.state === "diskless" && disk.wasIdle && isUnused) replica.failedIdle = true;
+    disk.wasIdle = isUnused && replica.state === "up-to-date" && replica.together.length > 0;
     machine.after(this.#random.between(...POLL_LATENCY_MS), () => {
       if (runId !== machine.runId || pollId !== disk.polls) return;
       const before = disk.lastReported;
@@ -415,6 +418,7 @@ export class Mirror {
       this.#acknowledged = this.#acknowledged.filter((write) => has.has(write));
     }
     this.#primary = server;
+    this.#disk(server)!.wasIdle = false;
     const missing = this.#missingWrites(server);
     if (missing > 0) throw new Violation(`${server} carries ${this.group} without ${missing} confirmed writes`);
     done();
@@ -444,6 +448,8 @@ interface MirroredDisk {
   remembered: boolean;
   /** True if a resync has overwritten it since it last failed. */
   resynced: boolean;
+  /** True if the latest poll saw both replicas in sync and unused, and its server has not been primary since. */
+  wasIdle: boolean;
   /** True if it has failed at any time. */
   hasFailed: boolean;
   /**
@@ -474,6 +480,7 @@ function newDisk(volume: string, state: ReplicaState, generation: number): Mirro
     noticed: null,
     remembered: false,
     resynced: false,
+    wasIdle: false,
     hasFailed: false,
     wasInconsistent: false,
     writesOnLostVolume: [],

@@ -18,6 +18,7 @@ import {
   runUntil,
   splitBrainsIn,
 } from "./commands.ts";
+import { beginPoll } from "./idleness.ts";
 import { hasMarker, mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
 import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, RESYNCED_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import { type MirrorDiskOptions, volumesIn } from "./options.ts";
@@ -203,6 +204,7 @@ export async function writeFiles(context: Context): Promise<string> {
 export async function readReplicaState(context: Context): Promise<CopyLook> {
   const { options, server } = context;
   const { servers } = mirrorSettingsOf(context);
+  const endPoll = beginPoll(context);
   const failed = await hasMarker(context, DISK_FAILED_FILE);
   // Read in this order, so that a replica that is being recreated is never reported with its old ID and new state.
   const state = await readState(context);
@@ -218,13 +220,16 @@ export async function readReplicaState(context: Context): Promise<CopyLook> {
   const isUnused = state.role !== "Primary" && state.peer.role !== "Primary";
   const isTogether = !failed && isInSync(state) &&
     (isUnused || (options.mode === "sync" && await isSynchronous(context, state)));
+  const wasIdle = endPoll(isTogether && isUnused);
+  const replica = failed ? "diskless" : replicaState(state.disk);
   return {
     volume,
-    state: failed ? "diskless" : replicaState(state.disk),
+    state: replica,
     together: isTogether ? servers.map(({ name }) => name).filter((name) => name !== server) : [],
     frozen: state.suspended.includes("fencing"),
     // A primary peer runs the group under a record that this server may not know, and must not be disturbed.
     ...isTogether && isResynced && state.peer.role !== "Primary" ? { resynced: true } : {},
+    ...replica === "diskless" && wasIdle && isUnused ? { failedIdle: true } : {},
   };
 }
 

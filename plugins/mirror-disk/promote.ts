@@ -13,6 +13,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { clearLeavingMarker, hasAllVolumes, withoutReconnecting } from "./bring_up.ts";
 import { drbdadmUntil, dropConnection, procText, readState } from "./commands.ts";
+import { beginUse } from "./idleness.ts";
 import { hasMarker } from "./mirror_directory.ts";
 import { SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
@@ -38,6 +39,7 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
     ? before
     : await withoutReconnecting(context, () => becomePrimary(context, before));
   if (!isUsablePrimary(state)) assertUsable(state, name);
+  beginUse(context);
   // DRBD 8 promotes one volume at a time, and an earlier attempt may have been interrupted between two.
   if (before.role === "Primary" && before.volumes) await context.exec(["drbdadm", "primary", name]);
   for (const volume of eachVolume(context)) await systemOf(context).mount(volume);

@@ -33,6 +33,11 @@ export interface Replica {
    */
   resynced?: true;
   /**
+   * Present in the first report of a failed disk, if the previous poll saw both replicas in sync and unused, and this
+   * server has not used the mirror since.
+   */
+  failedIdle?: true;
+  /**
    * Present if the mirror has lost another replica and is holding back writes. The number identifies that loss, and is
    * higher for each one. The mirror acknowledges no write until it gets the command `resume-writes` with this number.
    */

@@ -41,6 +41,10 @@
  * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
  * this does not count if that agent has reported another volume. If it is unreachable, that goes unnoticed.
  *
+ * The only listed replica misses no write if it fails while the mirror is idle (`Replica.failedIdle`). It had every
+ * write at the last poll, this server has made none since, and by rule 2 no other server could. This assumes that the
+ * other server does not take over between that poll and the failure, under a discard or a record that is unknown here.
+ *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
  * proves that.
@@ -132,6 +136,8 @@ export class Replicas {
     // If this is the only replica, no other server can have acknowledged writes meanwhile.
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
+    // No other server may use the mirror, and this one was not using it, so nobody has written.
+    if (replica.failedIdle && record !== undefined && areSame(record.current, { [me]: replica.volume })) return;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
     const volumesAtEarlierFailure = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;

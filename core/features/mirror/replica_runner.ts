@@ -186,6 +186,7 @@ export class ReplicaRunner {
       // No replica is in sync with a failed disk. But those that were may have acknowledged writes that it has missed.
       together: state?.state === "diskless" ? this.#together : together,
       ...(state?.resynced && !this.#hold ? { resynced: true } : {}),
+      ...(state?.failedIdle ? { failedIdle: true } : {}),
       ...(this.#hold ? { held: this.#hold.number, lostAt: this.#hold.lostAt } : {}),
     };
     if (state) this.#together = together;

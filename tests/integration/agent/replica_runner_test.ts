@@ -106,6 +106,13 @@ Deno.test("replica: a resynchronization is reported", async () => {
   assert.equal(mirror.reported[1]!.resynced, true);
 });
 
+Deno.test("replica: the failure of an idle disk is reported as such", async () => {
+  await using mirror = await FakeMirror.start();
+  await mirror.see({ state: "diskless", together: [], failedIdle: true });
+  await mirror.until(() => mirror.reported.length >= 2);
+  assert.deepEqual(mirror.reported[1], { volume: "vol1", state: "diskless", together: ["server2"], failedIdle: true });
+});
+
 for (const frozen of [false, true]) {
   Deno.test(`replica: a disk failure names the replicas that were in sync, once${frozen ? ", with held writes" : ""}`, async () => {
     await using mirror = await FakeMirror.start();

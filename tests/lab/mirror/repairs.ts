@@ -67,7 +67,9 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await failLogDisk(scene);
     await cluster.network.cut("mirror", activeServer.number);
     await cluster.recoverMirror(activeServer, false);
-    await cluster.waits(activeServer, /^copy-lacks$/);
+    // DRBD 9 marks the disk as outdated by itself, and that reason comes first.
+    const isOutdated = /^Outdated/m.test(await activeServer.run("drbdadm dstate md"));
+    await cluster.waits(activeServer, isOutdated ? /^copy$/ : /^copy-lacks$/);
     await cluster.network.heal();
     await cluster.serves(activeServer);
     await standby.run("systemctl start baton");
@@ -89,13 +91,25 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await leaveStandbyUnlisted(scene);
     await cluster.baton(activeServer, "stop orders");
     await sleep(2 * MIRROR_POLL_MS);
-    // Nothing touches an idle disk, so DRBD notices the failure only when the group starts.
+    // DRBD notices this when the group starts: version 9 before the promotion, and version 8.4 after it.
     await failDisk(activeServer, "metadata write");
     await cluster.baton(activeServer, "start orders --wait 0");
     await cluster.drbd(activeServer, OUT_OF_USE);
     await sleep(2 * MIRROR_POLL_MS);
     await repairDisk(activeServer);
     await cluster.recoverMirror(activeServer, false);
+    await cluster.serves(activeServer);
+    await standby.run("systemctl start baton");
+  },
+  async "only-current-disk-is-detached"(scene) {
+    const { cluster, activeServer, standby } = scene;
+    await leaveStandbyUnlisted(scene);
+    await cluster.baton(activeServer, "stop orders");
+    await sleep(2 * MIRROR_POLL_MS);
+    // The agent attaches the disk again, and DRBD has nothing to copy.
+    await activeServer.run("drbdadm detach md");
+    await sleep(2 * MIRROR_POLL_MS);
+    await cluster.baton(activeServer, "start orders --wait 0");
     await cluster.serves(activeServer);
     await standby.run("systemctl start baton");
   },

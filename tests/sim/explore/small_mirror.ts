@@ -95,7 +95,7 @@ export class SmallMirror {
   }
 
   /** Polls the replica of a server for its agent. */
-  poll(world: MirrorWorld, server: Server): void {
+  poll(world: MirrorWorld, server: Server, failedIdle = false): void {
     const { volume, held, resynced } = this.#of(server.name);
     const other = this.#other(server.name);
     const together = this.connected && this.#state(other) === "up-to-date" ? [other] : [];
@@ -106,6 +106,7 @@ export class SmallMirror {
       state: this.#state(server.name),
       together,
       ...(isResynced ? { resynced } : {}),
+      ...(failedIdle ? { failedIdle } : {}),
       ...(held === null ? {} : { held }),
     });
   }
@@ -173,11 +174,12 @@ export class SmallMirror {
 
   /** Fails the disk of a server, or brings it back with its earlier data. */
   fail(world: MirrorWorld, server: string, failed: boolean): void {
+    const failedIdle = failed && this.primary === null && this.#isInSync();
     this.#set(server, { failed, resynced: false });
     this.copying = null;
     // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect(world);
-    this.#pollAll(world);
+    for (const one of world.servers) this.poll(world, one, failedIdle && one.name === server);
   }
 
   /** Whether a server's disk could be replaced with a blank one without losing data. */

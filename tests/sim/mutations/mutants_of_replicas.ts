@@ -131,6 +131,14 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     to: "replica.together.length > 0",
   },
   {
+    name: "the only current replica misses no write although it fails in use",
+    within: 1,
+    history: "volume_replaced_after_writes_that_nobody_recorded.txt",
+    file: "replicas/replicas.ts",
+    from: "if (replica.failedIdle && record !== undefined",
+    to: "if (record !== undefined",
+  },
+  {
     name: "a discard is recorded only while the mirror holds back writes",
     within: 1,
     history: "discard_while_the_replicas_are_in_sync.txt",

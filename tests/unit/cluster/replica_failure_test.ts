@@ -31,6 +31,25 @@ for (
 }
 
 for (
+  const [what, current, lacks] of [
+    ["is the only current one", { server1: "vol1" }, false],
+    ["is not the only current one", { server1: "vol1", server2: "vol2" }, true],
+    ["has no known record", undefined, true],
+  ] as const
+) {
+  Deno.test(`a replica that fails while idle and ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
+    const durable = joinedDurableState("server1");
+    if (current) durable.data[group] = { epoch: 1, generation: 1, current };
+    const engine = new Engine({ spec, me: "server1", incarnation: "a", durable, remembers: true, nowMs: 0, seed: 1 });
+    step(engine, { type: "swept", group }, 0);
+    for (const copy of [{ state: "up-to-date" }, { state: "diskless", failedIdle: true }] as const) {
+      step(engine, { type: "copy", group, copy: { volume: "vol1", together: ["server2"], ...copy } }, 0);
+    }
+    assert.equal(group in engine.state().durable.lacking, lacks);
+  });
+}
+
+for (
   const [what, peerVolume, resynced, lacks, failures = 1] of [
     ["has been overwritten from its peer", "volume 2", true, false],
     ["is merely in sync with its peer", "volume 2", undefined, true],

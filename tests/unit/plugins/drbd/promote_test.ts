@@ -1,7 +1,7 @@
 /** Tests which replica a server may promote, and what happens before that to its attempts to connect to the peer. */
 import assert from "node:assert/strict";
 import { activateContext } from "../../../../core/plugin/context.ts";
-import { bringUp } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { bringUp, readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { promote } from "../../../../plugins/mirror-disk/promote.ts";
 import { type FakeDrbdState, FakeMirrorServer } from "./fake_server.ts";
 
@@ -88,3 +88,41 @@ Deno.test("drbd: a file system that fsck can't repair, or that does not appear, 
     await assert.rejects(activate(server), why);
   }
 });
+
+for (
+  const [what, before, meanwhile, isIdle] of [
+    ["while both replicas are unused", {}, () => {}, true],
+    ["after a promotion that has failed", {}, async (server) => {
+      server.handlers["drbdadm primary md"] = () => server.setState({ disk: "Diskless" });
+      await assert.rejects(activate(server));
+    }, true],
+    ["after a use that no poll has seen", {}, activate, false],
+    ["after a use that began during a poll", {}, async (server) => {
+      const context = server.context();
+      const { promise: isUsed, resolve } = Promise.withResolvers<void>();
+      const stat = async (path) => {
+        if (path.endsWith("/resynced")) await activate(server).then(resolve);
+        return await context.files.stat(path);
+      };
+      await Promise.all([readReplicaState({ ...context, files: { ...context.files, stat } }), isUsed]);
+    }, false],
+    ["after a poll that has failed", {}, async (server) => {
+      const context = { ...server.context(), exec: () => Promise.reject(new Error("no memory")) };
+      await assert.rejects(readReplicaState(context));
+    }, false],
+    ["while this replica is in use", { role: "Primary" }, () => {}, false],
+    ["while the other replica is in use", { peerRole: "Primary" }, () => {}, false],
+    ["just after the peer's promotion", {}, (server) => server.setState({ peerRole: "Primary" }), false],
+    ["while the peer's role is unknown", { connection: "Connecting", peerRole: "Unknown" }, () => {}, false],
+  ] as const
+) {
+  Deno.test(`drbd: a disk that fails ${what} was ${isIdle ? "idle" : "not idle"}`, async () => {
+    const server = await alone({ connection: "Connected", peerRole: "Secondary", peerDisk: "UpToDate", ...before });
+    const failedIdle = async () => (await readReplicaState(server.context())).failedIdle ?? false;
+    assert.equal(await failedIdle(), false);
+    server.setState({ peerRole: "Secondary" });
+    await meanwhile(server);
+    server.setState({ role: "Secondary", disk: "Diskless" });
+    assert.deepEqual([await failedIdle(), await failedIdle()], [isIdle, false]);
+  });
+}
