@@ -11,7 +11,7 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 
 type Context = Pick<PluginContext, "memory" | "name">;
 
-/** What one poll has found. */
+/** The result of one poll. */
 interface Finding {
   isIdle: boolean;
 }
