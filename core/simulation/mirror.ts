@@ -62,8 +62,9 @@ export class Mirror {
     const pollId = ++disk.polls;
     const { runId } = machine;
     const replica = this.#replicaView(machine.name, disk);
+    // A real failure ends the connection before the poll, which therefore can't see whether the peer is primary now.
+    if (replica.state === "diskless" && disk.wasIdle) replica.failedIdle = true;
     const isUnused = this.#primary === null && this.#deposed === null;
-    if (replica.state === "diskless" && disk.wasIdle && isUnused) replica.failedIdle = true;
     disk.wasIdle = isUnused && replica.state === "up-to-date" && replica.together.length > 0;
     machine.after(this.#random.between(...POLL_LATENCY_MS), () => {
       if (runId !== machine.runId || pollId !== disk.polls) return;

@@ -43,7 +43,7 @@ export function beginPoll(context: Context): EndPoll {
   };
 }
 
-/** Call this after a promotion, before anything can write to the mirror. */
+/** Call this after a promotion, before the resource is online and clients can write. */
 export function beginUse(context: Context): void {
   findingsIn(context).delete(context.name);
 }

@@ -41,9 +41,10 @@
  * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
  * this does not count if that agent has reported another volume. If it is unreachable, that goes unnoticed.
  *
- * The only listed replica misses no write if it fails while the mirror is idle (`Replica.failedIdle`). It had every
- * write at the last poll, this server has made none since, and by rule 2 no other server could. This assumes that the
- * other server does not take over between that poll and the failure, under a discard or a record that is unknown here.
+ * A replica misses no write if it fails while the mirror is idle (`Replica.failedIdle`), and a majority has persisted a
+ * record that lists no other. It had every write at the last poll, this server has made none since, and by rule 2 no
+ * other server could. This assumes that the other server does not take over by a discard, of which this server has not
+ * heard, between that poll and the end of the connection.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -64,7 +65,7 @@ import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
 import type { WriteQuorum } from "../votes/write_quorum.ts";
 import type { Replica } from "./replica.ts";
-import type { DataRecord, OwnReplica, RecordPosition } from "./data_record.ts";
+import { type DataRecord, isLater, type OwnReplica, type RecordPosition } from "./data_record.ts";
 import { isSyncedWith, volumeOf } from "./connected_replicas.ts";
 
 /** An operator's decision to discard the writes that only `server` has, so that this server can run the group. */
@@ -84,6 +85,12 @@ export interface ReplicasState {
    * Invariant: at that order, the data record is of the group's epoch or later, and lists no replica that is lost.
    */
   resumed: Map<string, number>;
+  /**
+   * Group -> the latest record that this server has created and that lists only its own replica.
+   *
+   * Invariant: the votes that let writes resume have persisted it.
+   */
+  agreed: Map<string, RecordPosition>;
   discards: Map<string, Discard>;
   /** Groups for which the command `outdate` was issued since the mirror's latest report. */
   outdated: Set<string>;
@@ -102,6 +109,7 @@ export function newReplicas(): ReplicasState {
   return {
     seen: new Map(),
     resumed: new Map(),
+    agreed: new Map(),
     discards: new Map(),
     outdated: new Set(),
     chosen: new Set(),
@@ -137,7 +145,7 @@ export class Replicas {
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
     // No other server may use the mirror, and this one was not using it, so nobody has written.
-    if (replica.failedIdle && record !== undefined && areSame(record.current, { [me]: replica.volume })) return;
+    if (replica.failedIdle && this.#isAgreedAlone(group, replica)) return;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
     const volumesAtEarlierFailure = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
@@ -184,6 +192,7 @@ export class Replicas {
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const allCurrent = run.spec.servers.every((server) => current[server] !== undefined);
         if (allCurrent && run.phase === "online") this.local.data.trust(run.name);
+        this.#noteAgreement(run, replica, writeQuorum);
         this.#resumeWrites(run, replica, writeQuorum);
         this.#logRecord(run, replica);
       } else if (run.phase === "offline") {
@@ -340,13 +349,7 @@ export class Replicas {
     const record = this.local.data.of(group);
     if (replica.held === undefined || this.state.resumed.get(group) === replica.held || !record) return;
     if (!this.#isCurrent(group, replica, record)) return;
-    const { votes, servers } = writeQuorum.votesWith(
-      run,
-      ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
-    );
-    const serversOff = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
-    const all = new Set(this.fencing.countsVotes ? [...votes, ...serversOff] : votes);
-    if (this.local.spec.tieBreaker && this.#countsTieBreaker(servers, serversOff)) all.add(TIE_BREAKER_VOTE);
+    const all = this.#votesFor(run, record, writeQuorum);
     // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server is
     // confirmed off, and that server then doubts its own data.
     if (all.size < (run.frozen ? 1 : this.local.majority)) return;
@@ -354,6 +357,35 @@ export class Replicas {
     this.local.issueCommand({ do: "resume-writes", group, held: replica.held });
     const without = run.spec.servers.filter((server) => record.current[server] === undefined);
     this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
+  }
+
+  /** Notes when a majority has persisted a record that lists only the local replica. Until then it is a proposal. */
+  #noteAgreement(run: GroupRun, { volume }: Replica, writeQuorum: WriteQuorum): void {
+    const record = this.local.data.of(run.name);
+    if (record === undefined || !areSame(record.current, { [this.local.me]: volume })) {
+      this.state.agreed.delete(run.name);
+    } else if (this.#votesFor(run, record, writeQuorum).size >= this.local.majority) {
+      this.state.agreed.set(run.name, { epoch: record.epoch, generation: record.generation });
+    }
+  }
+
+  /** Returns whether the latest known record lists only the local replica, and a majority has persisted it. */
+  #isAgreedAlone(group: string, { volume }: Replica): boolean {
+    const [record, agreed] = [this.local.data.of(group), this.state.agreed.get(group)];
+    return record !== undefined && agreed !== undefined && !isLater(record, agreed) &&
+      areSame(record.current, { [this.local.me]: volume });
+  }
+
+  /** Returns the votes that have persisted `record` under this server's epoch, and those that stand in for them. */
+  #votesFor(run: GroupRun, record: DataRecord, writeQuorum: WriteQuorum): Set<string> {
+    const { votes, servers } = writeQuorum.votesWith(
+      run,
+      ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
+    );
+    const serversOff = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
+    const all = new Set(this.fencing.countsVotes ? [...votes, ...serversOff] : votes);
+    if (this.local.spec.tieBreaker && this.#countsTieBreaker(servers, serversOff)) all.add(TIE_BREAKER_VOTE);
+    return all;
   }
 
   /**

@@ -135,8 +135,8 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     within: 1,
     history: "volume_replaced_after_writes_that_nobody_recorded.txt",
     file: "replicas/replicas.ts",
-    from: "if (replica.failedIdle && record !== undefined",
-    to: "if (record !== undefined",
+    from: "if (replica.failedIdle && this.#isAgreedAlone",
+    to: "if (this.#isAgreedAlone",
   },
   {
     name: "a discard is recorded only while the mirror holds back writes",

@@ -31,21 +31,28 @@ for (
 }
 
 for (
-  const [what, current, lacks] of [
-    ["is the only current one", { server1: "vol1" }, false],
-    ["is not the only current one", { server1: "vol1", server2: "vol2" }, true],
-    ["has no known record", undefined, true],
+  const [what, isMirrorCut, isIsolated, lacks] of [
+    ["is the only current one", true, false, false],
+    ["is not the only current one", false, false, true],
+    ["has merely proposed that it is the only current one", true, true, true],
   ] as const
 ) {
   Deno.test(`a replica that fails while idle and ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
-    const durable = joinedDurableState("server1");
-    if (current) durable.data[group] = { epoch: 1, generation: 1, current };
-    const engine = new Engine({ spec, me: "server1", incarnation: "a", durable, remembers: true, nowMs: 0, seed: 1 });
-    step(engine, { type: "swept", group }, 0);
-    for (const copy of [{ state: "up-to-date" }, { state: "diskless", failedIdle: true }] as const) {
-      step(engine, { type: "copy", group, copy: { volume: "vol1", together: ["server2"], ...copy } }, 0);
+    const world = new World(spec, 1);
+    const own = world.machine("server1");
+    world.startAll();
+    world.run(10_000);
+    if (isIsolated) {
+      world.cut("server1", "server2");
+      for (const { name } of world.machines) world.witness.setReachable(name, false);
     }
-    assert.equal(group in engine.state().durable.lacking, lacks);
+    world.mirrors.get(group)!.cut = isMirrorCut;
+    world.run(10_000);
+    const { durable } = own.engine!.state();
+    assert.deepEqual(Object.keys(durable.data[group]!.current).length, isMirrorCut ? 1 : 2);
+    const copy = { volume: "volume 1", state: "diskless", together: ["server2"], failedIdle: true } as const;
+    own.deliver({ type: "copy", group, copy });
+    assert.equal(group in own.engine!.state().durable.lacking, lacks);
   });
 }
 

@@ -112,7 +112,12 @@ for (
     }, false],
     ["while this replica is in use", { role: "Primary" }, () => {}, false],
     ["while the other replica is in use", { peerRole: "Primary" }, () => {}, false],
-    ["just after the peer's promotion", {}, (server) => server.setState({ peerRole: "Primary" }), false],
+    [
+      "beside a connected peer that has just been promoted",
+      {},
+      (server) => server.setState({ peerRole: "Primary" }),
+      false,
+    ],
     ["while the peer's role is unknown", { connection: "Connecting", peerRole: "Unknown" }, () => {}, false],
   ] as const
 ) {
