@@ -139,6 +139,14 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     to: "if (this.#isAgreedAlone",
   },
   {
+    name: "an idle replica counts as the only current one under a record that no majority has",
+    within: 1,
+    history: "idle_disk_that_fails_under_a_proposed_record.txt",
+    file: "replicas/replicas.ts",
+    from: "if (this.#votesFor(run, record, writeQuorum).size >= this.local.majority) {",
+    to: "{",
+  },
+  {
     name: "a discard is recorded only while the mirror holds back writes",
     within: 1,
     history: "discard_while_the_replicas_are_in_sync.txt",
