@@ -226,8 +226,11 @@ export class Engine {
         return this.#parts.replacements.markGone(event.server);
       case "suspended":
         return resumeCheck.handleSleep(event);
-      case "copy":
-        return this.#parts.replicas.observe(event);
+      case "copy": {
+        const { groupByName, replicaFitness, replicas } = this.#parts;
+        const run = groupByName.get(event.group);
+        return replicas.observe(event, run !== undefined && replicaFitness.whyNotReady(run) === undefined);
+      }
       case "verdict":
         this.#parts.cloudAddresses.observe(event.monitor, event.verdict);
         if (this.#parts.failedStops.observe(event.monitor, event.verdict)) return;

@@ -379,6 +379,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     blocks: blockedGroups,
     written: writeQuorum,
     replicas,
+    replicaFitness,
     discards: discardRequests,
     leases,
     witness,

@@ -41,10 +41,11 @@
  * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
  * this does not count if that agent has reported another volume. If it is unreachable, that goes unnoticed.
  *
- * A replica misses no write if it fails while the mirror is idle (`Replica.failedIdle`), and a majority has persisted a
- * record that lists no other. It had every write at the last poll, this server has made none since, and by rule 2 no
- * other server could. This assumes that the other server does not take over by a discard, of which this server has not
- * heard, between that poll and the end of the connection.
+ * A replica misses no write if it fails while the mirror is idle (`Replica.failedIdle`), a majority has accepted a
+ * record that lists no other, and this server was still fit to run the group. It had every write at the last poll, and
+ * this server has made none since. No other server could: rule 2 refuses it, and being fit rules out a later record or
+ * a server that has continued alone. This assumes that the other server does not take over by a discard between this
+ * server's last contact with the votes and the end of the connection.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -85,11 +86,7 @@ export interface ReplicasState {
    * Invariant: at that order, the data record is of the group's epoch or later, and lists no replica that is lost.
    */
   resumed: Map<string, number>;
-  /**
-   * Group -> the latest record that this server has created and that lists only its own replica.
-   *
-   * Invariant: the votes that let writes resume have persisted it.
-   */
+  /** Group -> the latest record that lists only the local replica and has had a majority, with stand-ins (`#votesFor`). */
   agreed: Map<string, RecordPosition>;
   discards: Map<string, Discard>;
   /** Groups for which the command `outdate` was issued since the mirror's latest report. */
@@ -128,8 +125,11 @@ export class Replicas {
     private readonly fencing: Fencing,
   ) {}
 
-  /** Stores the mirror's report on the local replica, and persists the fact if the replica has failed. */
-  observe({ group, copy: replica }: Extract<Event, { type: "copy" }>): void {
+  /**
+   * Stores the mirror's report on the local replica, and persists the fact if the replica has failed. `wasFit` says
+   * that this server could run the group on it until this report (`replica_fitness.ts`).
+   */
+  observe({ group, copy: replica }: Extract<Event, { type: "copy" }>, wasFit: boolean): void {
     const before = this.state.seen.get(group);
     this.state.seen.set(group, replica);
     this.state.outdated.delete(group);
@@ -145,7 +145,7 @@ export class Replicas {
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
     // No other server may use the mirror, and this one was not using it, so nobody has written.
-    if (replica.failedIdle && this.#isAgreedAlone(group, replica)) return;
+    if (replica.failedIdle && wasFit && this.#isAgreedAlone(group, replica)) return;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
     const volumesAtEarlierFailure = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
@@ -359,7 +359,7 @@ export class Replicas {
     this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
   }
 
-  /** Notes when a majority has persisted a record that lists only the local replica. Until then it is a proposal. */
+  /** Notes when a majority has accepted a record that lists only the local replica. Until then it is a proposal. */
   #noteAgreement(run: GroupRun, { volume }: Replica, writeQuorum: WriteQuorum): void {
     const record = this.local.data.of(run.name);
     if (record === undefined || !areSame(record.current, { [this.local.me]: volume })) {
@@ -369,7 +369,7 @@ export class Replicas {
     }
   }
 
-  /** Returns whether the latest known record lists only the local replica, and a majority has persisted it. */
+  /** Returns whether the latest known record lists only the local replica, and a majority has accepted it. */
   #isAgreedAlone(group: string, { volume }: Replica): boolean {
     const [record, agreed] = [this.local.data.of(group), this.state.agreed.get(group)];
     return record !== undefined && agreed !== undefined && !isLater(record, agreed) &&

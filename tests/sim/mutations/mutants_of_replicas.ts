@@ -133,10 +133,18 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
   {
     name: "the only current replica misses no write although it fails in use",
     within: 1,
-    history: "volume_replaced_after_writes_that_nobody_recorded.txt",
+    history: "only_current_disk_that_fails_in_use.txt",
     file: "replicas/replicas.ts",
-    from: "if (replica.failedIdle && this.#isAgreedAlone",
-    to: "if (this.#isAgreedAlone",
+    from: "if (replica.failedIdle && wasFit",
+    to: "if (wasFit",
+  },
+  {
+    name: "an idle replica counts as the only current one although a later record may exist",
+    within: 1,
+    history: "idle_disk_that_fails_after_an_unheard_discard.txt",
+    file: "replicas/replicas.ts",
+    from: "replica.failedIdle && wasFit",
+    to: "replica.failedIdle",
   },
   {
     name: "an idle replica counts as the only current one under a record that no majority has",
