@@ -88,9 +88,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   },
   async "only-current-disk-fails-stopped"(scene) {
     const { cluster, activeServer, standby } = scene;
-    await leaveStandbyUnlisted(scene);
-    await cluster.baton(activeServer, "stop orders");
-    await sleep(2 * MIRROR_POLL_MS);
+    await leaveMirrorIdle(scene);
     // DRBD notices this when the group starts: version 9 before the promotion, and version 8.4 after it.
     await failDisk(activeServer, "metadata write");
     await cluster.baton(activeServer, "start orders --wait 0");
@@ -103,9 +101,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   },
   async "only-current-disk-is-detached"(scene) {
     const { cluster, activeServer, standby } = scene;
-    await leaveStandbyUnlisted(scene);
-    await cluster.baton(activeServer, "stop orders");
-    await sleep(2 * MIRROR_POLL_MS);
+    await leaveMirrorIdle(scene);
     // The agent attaches the disk again, and DRBD has nothing to copy.
     await activeServer.run("drbdadm detach md");
     await sleep(2 * MIRROR_POLL_MS);
@@ -189,6 +185,13 @@ async function leaveStandbyUnlisted(scene: Scene): Promise<void> {
   await cluster.serves(activeServer);
   await cluster.network.heal();
   await inSync(scene);
+}
+
+/** Stops the group beside an unlisted standby, and lets the agent see the mirror unused. */
+async function leaveMirrorIdle(scene: Scene): Promise<void> {
+  await leaveStandbyUnlisted(scene);
+  await scene.cluster.baton(scene.activeServer, "stop orders");
+  await sleep(2 * MIRROR_POLL_MS);
 }
 
 /** Fails a write on the active server, and repairs the disk. That write is acknowledged, because the standby has it. */

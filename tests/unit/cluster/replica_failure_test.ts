@@ -34,7 +34,7 @@ for (
   const [what, isMirrorCut, isIsolated, lacks] of [
     ["is the only current one", true, false, false],
     ["is not the only current one", false, false, true],
-    ["has merely proposed that it is the only current one", true, true, true],
+    ["is cut off from the other votes", true, true, true],
   ] as const
 ) {
   Deno.test(`a replica that fails while idle and ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
