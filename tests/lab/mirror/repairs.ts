@@ -102,9 +102,10 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   async "only-current-disk-is-detached"(scene) {
     const { cluster, activeServer, standby } = scene;
     await leaveMirrorIdle(scene);
-    // The agent attaches the disk again, and DRBD has nothing to copy.
-    await activeServer.run("drbdadm detach md");
-    await sleep(2 * MIRROR_POLL_MS);
+    // The lock keeps the agent from attaching the disk again before it has polled it. DRBD then has nothing to copy.
+    await activeServer.run(
+      `flock /var/lib/baton/mirrors/md/lock sh -c 'drbdadm detach md && sleep ${2 * MIRROR_POLL_MS / 1000}'`,
+    );
     await cluster.baton(activeServer, "start orders --wait 0");
     await cluster.serves(activeServer);
     await standby.run("systemctl start baton");
