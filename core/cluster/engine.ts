@@ -577,8 +577,9 @@ export class Engine {
   }
 
   #settleClaims(): void {
-    const { discards, claims, groups, leave, headStart } = this.#parts;
+    const { discards, replicas, claims, groups, leave, headStart } = this.#parts;
     discards.expire(groups);
+    replicas.reviewExcuses();
     claims.resolvePending(groups, leave.hasPowerAction);
     headStart.trackQuorum();
   }

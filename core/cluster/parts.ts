@@ -6,6 +6,7 @@
  * @module
  */
 import { Replicas } from "./replicas/replicas.ts";
+import { IdleFailures } from "./replicas/idle_failures.ts";
 import { ReplicaFitness } from "./replicas/replica_fitness.ts";
 import { DiscardRequests } from "./replicas/discard_requests.ts";
 import { ConfigRevisions } from "./reconfiguration/revisions.ts";
@@ -154,7 +155,8 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   // Counts the votes that have persisted a fact about a group, such as its freeze.
   const writeQuorum = new WriteQuorum(local, stateDisk, peers, voteTransfer, witness);
   // Mirrored data: which replicas are current, and whether this server's is good enough to run the group.
-  const replicas = new Replicas(state.copies, local, peers, tieBreaker, fencing);
+  const idleFailures = new IdleFailures(state.copies.idle, local, peers, voter, witness);
+  const replicas = new Replicas(state.copies, local, peers, tieBreaker, fencing, idleFailures);
   const replicaFitness = new ReplicaFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
 
   // One interface to the tie-breaker and the witness.

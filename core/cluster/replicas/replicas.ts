@@ -40,12 +40,7 @@
  * The writes are back if the mirror has since overwritten this replica from that one (`Replica.resynced`), even if the
  * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
  * this does not count if that agent has reported another volume. If it is unreachable, that goes unnoticed.
- *
- * A replica misses no write if it fails while the mirror is idle (`Replica.failedIdle`), a majority has accepted a
- * record that lists no other, and this server was still fit to run the group. It had every write at the last poll, and
- * this server has made none since. No other server could: rule 2 refuses it, and being fit rules out a later record or
- * a server that has continued alone. This assumes that the other server does not take over by a discard between this
- * server's last contact with the votes and the end of the connection.
+ * `idle_failures.ts` exempts a disk that fails while nobody can write.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -66,8 +61,9 @@ import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
 import type { WriteQuorum } from "../votes/write_quorum.ts";
 import type { Replica } from "./replica.ts";
-import { type DataRecord, isLater, type OwnReplica, type RecordPosition } from "./data_record.ts";
+import type { DataRecord, OwnReplica, RecordPosition } from "./data_record.ts";
 import { isSyncedWith, volumeOf } from "./connected_replicas.ts";
+import type { ConnectedVolumes, IdleFailures, IdleFailuresState } from "./idle_failures.ts";
 
 /** An operator's decision to discard the writes that only `server` has, so that this server can run the group. */
 interface Discard extends RecordPosition {
@@ -86,8 +82,7 @@ export interface ReplicasState {
    * Invariant: at that order, the data record is of the group's epoch or later, and lists no replica that is lost.
    */
   resumed: Map<string, number>;
-  /** Group -> the latest record that lists only the local replica and has had a majority, with stand-ins (`#votesFor`). */
-  agreed: Map<string, RecordPosition>;
+  idle: IdleFailuresState;
   discards: Map<string, Discard>;
   /** Groups for which the command `outdate` was issued since the mirror's latest report. */
   outdated: Set<string>;
@@ -106,7 +101,7 @@ export function newReplicas(): ReplicasState {
   return {
     seen: new Map(),
     resumed: new Map(),
-    agreed: new Map(),
+    idle: { agreed: new Map(), excuses: new Map() },
     discards: new Map(),
     outdated: new Set(),
     chosen: new Set(),
@@ -123,6 +118,7 @@ export class Replicas {
     private readonly peers: Peers,
     private readonly tieBreaker: TieBreaker,
     private readonly fencing: Fencing,
+    private readonly idleFailures: IdleFailures,
   ) {}
 
   /**
@@ -133,7 +129,7 @@ export class Replicas {
     const before = this.state.seen.get(group);
     this.state.seen.set(group, replica);
     this.state.outdated.delete(group);
-    const { me, durable } = this.local;
+    const { me } = this.local;
     const record = this.local.data.of(group);
     // A mirror that is starting has no disk yet, which is not a failure. Its report names no server in `together`.
     const wasUpToDate = before?.state === "up-to-date" || (before?.state === "unknown" && replica.together.length > 0);
@@ -144,18 +140,28 @@ export class Replicas {
     // If this is the only replica, no other server can have acknowledged writes meanwhile.
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
-    // No other server may use the mirror, and this one was not using it, so nobody has written.
-    if (replica.failedIdle && wasFit && this.#isAgreedAlone(group, replica)) return;
+    const connected = Object.fromEntries(replica.together.flatMap((server) => {
+      const volume = this.peers.groupReport(server, group)?.copy?.volume;
+      return volume === undefined ? [] : [[server, volume]];
+    }));
+    if (!this.idleFailures.excuse(group, replica, wasFit, connected)) this.#persistFailure(group, connected);
+  }
+
+  /** Runs in every step, before any claim: persists the failures whose excuse no longer holds. */
+  reviewExcuses(): void {
+    for (const [group, connected] of this.idleFailures.withdrawExcuses()) this.#persistFailure(group, connected);
+  }
+
+  /** Disqualifies the local replica, which may lack writes that the `connected` ones have. */
+  #persistFailure(group: string, connected: ConnectedVolumes): void {
+    const { me, durable, data } = this.local;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
-    const volumesAtEarlierFailure = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
-    const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
+    const volumesAtEarlierFailure = data.isLacking(group) ? durable.lacking[group] : undefined;
+    const failures = Math.max(durable.failures[group] ?? 0, data.of(group)?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
-    const connectedVolumes = replica.together.map((server) =>
-      [server, this.peers.groupReport(server, group)?.copy?.volume] as const
-    );
     durable.lacking[group] = Object.fromEntries(
-      connectedVolumes.filter((one): one is [string, string] =>
-        one[1] !== undefined && (volumesAtEarlierFailure === undefined || volumesAtEarlierFailure[one[0]] === one[1])
+      Object.entries(connected).filter(([server, volume]) =>
+        volumesAtEarlierFailure === undefined || volumesAtEarlierFailure[server] === volume
       ),
     );
     this.local.markDirty();
@@ -192,7 +198,10 @@ export class Replicas {
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const allCurrent = run.spec.servers.every((server) => current[server] !== undefined);
         if (allCurrent && run.phase === "online") this.local.data.trust(run.name);
-        this.#noteAgreement(run, replica, writeQuorum);
+        if (run.phase === "online") this.idleFailures.endExcuse(run.name);
+        const hasMajority = (record: RecordPosition) =>
+          this.#votesFor(run, record, writeQuorum).size >= this.local.majority;
+        this.idleFailures.trackRecord(run.name, replica, hasMajority);
         this.#resumeWrites(run, replica, writeQuorum);
         this.#logRecord(run, replica);
       } else if (run.phase === "offline") {
@@ -359,25 +368,8 @@ export class Replicas {
     this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
   }
 
-  /** Notes when a majority has accepted a record that lists only the local replica. Until then it is a proposal. */
-  #noteAgreement(run: GroupRun, { volume }: Replica, writeQuorum: WriteQuorum): void {
-    const record = this.local.data.of(run.name);
-    if (record === undefined || !areSame(record.current, { [this.local.me]: volume })) {
-      this.state.agreed.delete(run.name);
-    } else if (this.#votesFor(run, record, writeQuorum).size >= this.local.majority) {
-      this.state.agreed.set(run.name, { epoch: record.epoch, generation: record.generation });
-    }
-  }
-
-  /** Returns whether the latest known record lists only the local replica, and a majority has accepted it. */
-  #isAgreedAlone(group: string, { volume }: Replica): boolean {
-    const [record, agreed] = [this.local.data.of(group), this.state.agreed.get(group)];
-    return record !== undefined && agreed !== undefined && !isLater(record, agreed) &&
-      areSame(record.current, { [this.local.me]: volume });
-  }
-
   /** Returns the votes that have persisted `record` under this server's epoch, and those that stand in for them. */
-  #votesFor(run: GroupRun, record: DataRecord, writeQuorum: WriteQuorum): Set<string> {
+  #votesFor(run: GroupRun, record: RecordPosition, writeQuorum: WriteQuorum): Set<string> {
     const { votes, servers } = writeQuorum.votesWith(
       run,
       ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
