@@ -226,11 +226,8 @@ export class Engine {
         return this.#parts.replacements.markGone(event.server);
       case "suspended":
         return resumeCheck.handleSleep(event);
-      case "copy": {
-        const { groupByName, replicaFitness, replicas } = this.#parts;
-        const run = groupByName.get(event.group);
-        return replicas.observe(event, run !== undefined && replicaFitness.whyNotReady(run) === undefined);
-      }
+      case "copy":
+        return this.#parts.replicas.observe(event);
       case "verdict":
         this.#parts.cloudAddresses.observe(event.monitor, event.verdict);
         if (this.#parts.failedStops.observe(event.monitor, event.verdict)) return;
@@ -577,9 +574,8 @@ export class Engine {
   }
 
   #settleClaims(): void {
-    const { discards, replicas, claims, groups, leave, headStart } = this.#parts;
+    const { discards, claims, groups, leave, headStart } = this.#parts;
     discards.expire(groups);
-    replicas.reviewExcuses();
     claims.resolvePending(groups, leave.hasPowerAction);
     headStart.trackQuorum();
   }

@@ -155,7 +155,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   // Counts the votes that have persisted a fact about a group, such as its freeze.
   const writeQuorum = new WriteQuorum(local, stateDisk, peers, voteTransfer, witness);
   // Mirrored data: which replicas are current, and whether this server's is good enough to run the group.
-  const idleFailures = new IdleFailures(state.copies.idle, local, peers, voter, witness);
+  const idleFailures = new IdleFailures(state.copies.idle, local, peers, fencing, voter, voteTransfer, witness);
   const replicas = new Replicas(state.copies, local, peers, tieBreaker, fencing, idleFailures);
   const replicaFitness = new ReplicaFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
 
@@ -381,7 +381,6 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     blocks: blockedGroups,
     written: writeQuorum,
     replicas,
-    replicaFitness,
     discards: discardRequests,
     leases,
     witness,

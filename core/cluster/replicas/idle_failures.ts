@@ -1,109 +1,100 @@
 /**
- * Decides when a replica has missed no write although its disk has failed. Without this exemption, the only current
- * replica would wait for the other server's agent after each such failure (`replicas.ts`).
+ * Proves that the only current replica has missed no write although its disk has failed, because nobody could write.
+ * Such a replica need not wait for the other server's agent (`replicas.ts`).
  *
  * ## The rule
  *
- * A failure is *excused* if all of these hold:
+ * This server tracks its *last epoch*: the one in which the group was last online here, or the end of an unbroken
+ * series of later epochs that it has won. A failure is cleared if both of these hold:
  *
- * 1. It happened while the mirror was idle (`Replica.failedIdle`).
- * 2. A majority has accepted the latest known record, which lists no other replica.
- * 3. This server was fit to run the group until then (`replica_fitness.ts`).
- *
- * The excuse ends when the group is online here again. It is withdrawn if, before that, any vote is seen to name
- * another server under a later epoch than that record's. The failure then counts like any other.
+ * 1. It happened while the mirror was idle (`Replica.failedIdle`), and no earlier failure was open.
+ * 2. After the replica is up to date again, a majority of votes reports no epoch beyond the last epoch. Only votes that
+ *    have kept their records count.
  *
  * ## Why no acknowledged write is lost
  *
- * By 1, the replica had every write at the last poll, and this server has made none since. Any other write needs
- * another server that has won a later epoch. By 2, the voters refuse that server unless an operator has discarded this
- * server's writes. Then its majority and that of this server's next claim share a vote. This server sees that vote
- * before it claims the group, and so withdraws the excuse. If two majorities need not share a vote, 3 rules out that
- * the other server had continued alone.
+ * The replica had every write while the group was online here. By 1, it also has all that this server has written
+ * since. Any other write needs another server that has won a later epoch, for example after a discard, and that epoch
+ * is beyond the last epoch. Its majority shares a vote with the majority in 2. Since epochs only grow, it won after
+ * that vote's report, when the replica was up to date again and the rules in `replicas.ts` applied.
  *
- * The excuse is kept in memory only. So the proof assumes that, after such a discard, this agent neither restarts nor
- * wins the group until it has seen both the failure and that vote. Where majorities need not share a vote, it assumes
- * that no discard takes effect between the last contact with the votes and the end of the mirror's connection.
+ * With a tie-breaker, or if fencing replaces a vote, two majorities need not share a vote with a record, so the rule
+ * does not apply. The failure is persisted like any other, and only the means to clear it are in memory. So a restart
+ * of the agent can cause a wait, but no loss.
  *
  * @module
  */
+import type { GroupRun } from "../groups/group.ts";
 import type { LocalContext } from "../local_context.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
+import type { Fencing } from "../stopping/fencing.ts";
+import { WITNESS_VOTE } from "../votes/vote_names.ts";
+import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Voter } from "../votes/voter.ts";
 import type { Witness } from "../votes/witness.ts";
-import { isLater, type RecordPosition } from "./data_record.ts";
 import type { Replica } from "./replica.ts";
-
-/** Server -> its volume, for the replicas that were connected when the local disk failed. */
-export type ConnectedVolumes = Record<string, string>;
-
-/** A failure of the local disk that is not persisted. */
-interface Excuse {
-  /** The epoch of the record that lists only the local replica. */
-  epoch: number;
-  connected: ConnectedVolumes;
-}
 
 /** The in-memory state of the rule. */
 export interface IdleFailuresState {
-  /** Group -> the latest record that lists only the local replica and has had a majority. */
-  agreed: Map<string, RecordPosition>;
-  excuses: Map<string, Excuse>;
+  /** Group -> its last epoch. Absent until the group has been online under this agent. */
+  lastEpochs: Map<string, number>;
+  /** Group with a failure that meets condition 1 -> since when its replica is up to date again; null while it is not. */
+  recoveredMs: Map<string, number | null>;
 }
 
-/** Excuses the failures of idle disks, and withdraws these excuses. */
+/** Decides whether the votes prove that a failed replica has missed no write. */
 export class IdleFailures {
   constructor(
     private readonly state: IdleFailuresState,
     private readonly local: LocalContext,
     private readonly peers: Peers,
+    private readonly fencing: Fencing,
     private readonly voter: Voter,
+    private readonly voteTransfer: VoteTransfer,
     private readonly witness: Witness,
   ) {}
 
-  /** Runs in every step while this server holds the group. Until a record has a majority, it is only a proposal. */
-  trackRecord(group: string, { volume }: Replica, hasMajority: (record: RecordPosition) => boolean): void {
-    const record = this.#soleRecord(group, volume);
-    if (record === undefined) this.state.agreed.delete(group);
-    else if (hasMajority(record)) this.state.agreed.set(group, { epoch: record.epoch, generation: record.generation });
+  /** Runs in every step while this server holds the group. */
+  trackEpoch({ name, epoch, phase }: GroupRun): void {
+    const { lastEpochs, recoveredMs } = this.state;
+    if (phase === "online") recoveredMs.delete(name);
+    if (phase === "online" || lastEpochs.get(name) === epoch - 1) lastEpochs.set(name, epoch);
   }
 
-  /** Excuses the failure that `replica` reports if the rule allows it, and returns whether it did. */
-  excuse(group: string, replica: Replica, wasFit: boolean, connected: ConnectedVolumes): boolean {
-    const [record, agreed] = [this.#soleRecord(group, replica.volume), this.state.agreed.get(group)];
-    if (!replica.failedIdle || !wasFit) return false;
-    if (record === undefined || agreed === undefined || isLater(record, agreed)) return false;
-    if (!this.state.excuses.has(group)) this.state.excuses.set(group, { epoch: agreed.epoch, connected });
-    return true;
+  /** Notes a failure of the local disk. Call this before the failure is persisted. */
+  noteFailure(group: string, { failedIdle }: Replica): void {
+    if (failedIdle && !this.local.data.isLacking(group)) this.state.recoveredMs.set(group, null);
+    else this.state.recoveredMs.delete(group);
   }
 
-  /** Ends the excuse of a group that is online here. */
-  endExcuse(group: string): void {
-    this.state.excuses.delete(group);
+  /** Notes each report of the mirror. */
+  noteReport(group: string, { state }: Replica): void {
+    const { recoveredMs } = this.state;
+    if (!recoveredMs.has(group)) return;
+    recoveredMs.set(group, state === "up-to-date" ? recoveredMs.get(group) ?? this.local.nowMs : null);
   }
 
-  /** Withdraws the excuses of the groups that another server may have won, and returns their failures. */
-  withdrawExcuses(): [group: string, connected: ConnectedVolumes][] {
-    const withdrawn = [...this.state.excuses].filter(([group, { epoch }]) => this.#isVotedAway(group, epoch));
-    for (const [group] of withdrawn) this.state.excuses.delete(group);
-    return withdrawn.map(([group, { connected }]) => [group, connected]);
+  /** Returns whether the rule clears the latest failure of the local disk. */
+  hasMissedNoWrite(group: string): boolean {
+    const lastEpoch = this.state.lastEpochs.get(group);
+    const recoveredMs = this.state.recoveredMs.get(group) ?? undefined;
+    if (lastEpoch === undefined || recoveredMs === undefined) return false;
+    if (this.local.spec.tieBreaker || this.fencing.countsVotes) return false;
+    return this.#votesUpTo(lastEpoch, group, recoveredMs).size >= this.local.majority;
   }
 
-  /** Returns the latest known record if it lists only the local replica. */
-  #soleRecord(group: string, volume: string): RecordPosition | undefined {
-    const record = this.local.data.of(group);
-    return record?.current[this.local.me] === volume && Object.keys(record.current).length === 1 ? record : undefined;
-  }
-
-  /** Returns whether any known vote names another server under a later epoch. */
-  #isVotedAway(group: string, epoch: number): boolean {
-    const { me, others } = this.local;
-    const reports = others.map((server) => this.peers.groupReport(server, group));
-    return [
-      this.voter.voteRecord(group),
-      this.witness.voteRecord(group),
-      ...reports.map((report) => report && effectiveVoteRecord(report)),
-    ].some((vote) => vote !== undefined && vote.epoch > epoch && vote.holder !== me);
+  /** Returns the votes that have kept their records, and have reported no epoch beyond `epoch` after `afterMs`. */
+  #votesUpTo(epoch: number, group: string, afterMs: number): Set<string> {
+    const isOwnValid = !this.local.durable.forgot[group] && this.voter.voteRecord(group).epoch <= epoch;
+    const votes = new Set(isOwnValid ? this.voteTransfer.votes : []);
+    for (const server of this.local.others) {
+      const report = this.peers.confirmedMs(server) > afterMs ? this.peers.groupReport(server, group) : undefined;
+      if (report === undefined || report.forgot || effectiveVoteRecord(report).epoch > epoch) continue;
+      for (const vote of this.peers.heartbeat(server)!.votes) votes.add(vote);
+    }
+    const record = this.witness.answeredMs(group) > afterMs ? this.witness.voteRecord(group) : undefined;
+    if (record !== undefined && record.epoch <= epoch) votes.add(WITNESS_VOTE);
+    return votes;
   }
 }

@@ -40,7 +40,7 @@
  * The writes are back if the mirror has since overwritten this replica from that one (`Replica.resynced`), even if the
  * other agent is unreachable: a blank volume is never the source. A volume that was restored from a snapshot can be, so
  * this does not count if that agent has reported another volume. If it is unreachable, that goes unnoticed.
- * `idle_failures.ts` exempts a disk that fails while nobody can write.
+ * `idle_failures.ts` covers a disk that fails while nobody writes.
  *
  * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
  * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
@@ -63,7 +63,7 @@ import type { WriteQuorum } from "../votes/write_quorum.ts";
 import type { Replica } from "./replica.ts";
 import type { DataRecord, OwnReplica, RecordPosition } from "./data_record.ts";
 import { isSyncedWith, volumeOf } from "./connected_replicas.ts";
-import type { ConnectedVolumes, IdleFailures, IdleFailuresState } from "./idle_failures.ts";
+import type { IdleFailures, IdleFailuresState } from "./idle_failures.ts";
 
 /** An operator's decision to discard the writes that only `server` has, so that this server can run the group. */
 interface Discard extends RecordPosition {
@@ -101,7 +101,7 @@ export function newReplicas(): ReplicasState {
   return {
     seen: new Map(),
     resumed: new Map(),
-    idle: { agreed: new Map(), excuses: new Map() },
+    idle: { lastEpochs: new Map(), recoveredMs: new Map() },
     discards: new Map(),
     outdated: new Set(),
     chosen: new Set(),
@@ -121,15 +121,13 @@ export class Replicas {
     private readonly idleFailures: IdleFailures,
   ) {}
 
-  /**
-   * Stores the mirror's report on the local replica, and persists the fact if the replica has failed. `wasFit` says
-   * that this server could run the group on it until this report (`replica_fitness.ts`).
-   */
-  observe({ group, copy: replica }: Extract<Event, { type: "copy" }>, wasFit: boolean): void {
+  /** Stores the mirror's report on the local replica, and persists the fact if the replica has failed. */
+  observe({ group, copy: replica }: Extract<Event, { type: "copy" }>): void {
     const before = this.state.seen.get(group);
     this.state.seen.set(group, replica);
     this.state.outdated.delete(group);
-    const { me } = this.local;
+    this.idleFailures.noteReport(group, replica);
+    const { me, durable } = this.local;
     const record = this.local.data.of(group);
     // A mirror that is starting has no disk yet, which is not a failure. Its report names no server in `together`.
     const wasUpToDate = before?.state === "up-to-date" || (before?.state === "unknown" && replica.together.length > 0);
@@ -140,28 +138,17 @@ export class Replicas {
     // If this is the only replica, no other server can have acknowledged writes meanwhile.
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
-    const connected = Object.fromEntries(replica.together.flatMap((server) => {
-      const volume = this.peers.groupReport(server, group)?.copy?.volume;
-      return volume === undefined ? [] : [[server, volume]];
-    }));
-    if (!this.idleFailures.excuse(group, replica, wasFit, connected)) this.#persistFailure(group, connected);
-  }
-
-  /** Runs in every step, before any claim: persists the failures whose excuse no longer holds. */
-  reviewExcuses(): void {
-    for (const [group, connected] of this.idleFailures.withdrawExcuses()) this.#persistFailure(group, connected);
-  }
-
-  /** Disqualifies the local replica, which may lack writes that the `connected` ones have. */
-  #persistFailure(group: string, connected: ConnectedVolumes): void {
-    const { me, durable, data } = this.local;
+    this.idleFailures.noteFailure(group, replica);
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
-    const volumesAtEarlierFailure = data.isLacking(group) ? durable.lacking[group] : undefined;
-    const failures = Math.max(durable.failures[group] ?? 0, data.of(group)?.failures?.[me] ?? 0) + 1;
+    const volumesAtEarlierFailure = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
+    const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
+    const connectedVolumes = replica.together.map((server) =>
+      [server, this.peers.groupReport(server, group)?.copy?.volume] as const
+    );
     durable.lacking[group] = Object.fromEntries(
-      Object.entries(connected).filter(([server, volume]) =>
-        volumesAtEarlierFailure === undefined || volumesAtEarlierFailure[server] === volume
+      connectedVolumes.filter((one): one is [string, string] =>
+        one[1] !== undefined && (volumesAtEarlierFailure === undefined || volumesAtEarlierFailure[one[0]] === one[1])
       ),
     );
     this.local.markDirty();
@@ -194,14 +181,11 @@ export class Replicas {
         // A restarted agent that is only cleaning up has not verified its replica, so it can't vouch for others.
         const onlyCleansUp = run.phase === "sweeping" && replica.held === undefined;
         if (onlyCleansUp || this.#mayBeOvertaken(run)) continue;
+        this.idleFailures.trackEpoch(run);
         this.#updateRecord(run, replica);
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const allCurrent = run.spec.servers.every((server) => current[server] !== undefined);
         if (allCurrent && run.phase === "online") this.local.data.trust(run.name);
-        if (run.phase === "online") this.idleFailures.endExcuse(run.name);
-        const hasMajority = (record: RecordPosition) =>
-          this.#votesFor(run, record, writeQuorum).size >= this.local.majority;
-        this.idleFailures.trackRecord(run.name, replica, hasMajority);
         this.#resumeWrites(run, replica, writeQuorum);
         this.#logRecord(run, replica);
       } else if (run.phase === "offline") {
@@ -226,7 +210,8 @@ export class Replicas {
    * Clears the local replica's `lacking` flag once the mirror has synchronized it with a complete replica. If the
    * record lists other replicas, one of them is complete. Otherwise the missing writes went to the replicas that were
    * connected when this one failed. These prove nothing if their volume has been replaced, so either the mirror must
-   * have copied from them, or their agent must report the same volume.
+   * have copied from them, or their agent must report the same volume. The votes may also prove that no write is
+   * missing.
    */
   #clearLackingIfResynced(group: string, replica: Replica): void {
     const { me, durable: { lacking, volumes } } = this.local;
@@ -242,6 +227,7 @@ export class Replicas {
       (peers.groupReport(server, group)?.copy?.volume ?? volume) !== volume
     );
     const isComplete = others.length > 0 ? others.every(isSynced) : (replica.resynced && !isReplaced) ||
+      this.idleFailures.hasMissedNoWrite(group) ||
       connectedVolumes.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
     if (!isComplete) return;
     delete lacking[group];
@@ -358,18 +344,6 @@ export class Replicas {
     const record = this.local.data.of(group);
     if (replica.held === undefined || this.state.resumed.get(group) === replica.held || !record) return;
     if (!this.#isCurrent(group, replica, record)) return;
-    const all = this.#votesFor(run, record, writeQuorum);
-    // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server is
-    // confirmed off, and that server then doubts its own data.
-    if (all.size < (run.frozen ? 1 : this.local.majority)) return;
-    this.state.resumed.set(group, replica.held);
-    this.local.issueCommand({ do: "resume-writes", group, held: replica.held });
-    const without = run.spec.servers.filter((server) => record.current[server] === undefined);
-    this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
-  }
-
-  /** Returns the votes that have persisted `record` under this server's epoch, and those that stand in for them. */
-  #votesFor(run: GroupRun, record: RecordPosition, writeQuorum: WriteQuorum): Set<string> {
     const { votes, servers } = writeQuorum.votesWith(
       run,
       ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
@@ -377,7 +351,13 @@ export class Replicas {
     const serversOff = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
     const all = new Set(this.fencing.countsVotes ? [...votes, ...serversOff] : votes);
     if (this.local.spec.tieBreaker && this.#countsTieBreaker(servers, serversOff)) all.add(TIE_BREAKER_VOTE);
-    return all;
+    // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server is
+    // confirmed off, and that server then doubts its own data.
+    if (all.size < (run.frozen ? 1 : this.local.majority)) return;
+    this.state.resumed.set(group, replica.held);
+    this.local.issueCommand({ do: "resume-writes", group, held: replica.held });
+    const without = run.spec.servers.filter((server) => record.current[server] === undefined);
+    this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
   }
 
   /**

@@ -175,9 +175,14 @@ export class Witness {
   /** Returns whether the witness has responded for `group` (default: any group) within the last lease time. */
   isReachable(group?: string): boolean {
     const { nowMs, spec: { timing: { leaseMs } } } = this.local;
-    if (group !== undefined) return nowMs - (this.state.pages.get(group)?.answeredMs ?? -Infinity) < leaseMs;
+    if (group !== undefined) return nowMs - this.answeredMs(group) < leaseMs;
     for (const { answeredMs } of this.state.pages.values()) if (nowMs - answeredMs < leaseMs) return true;
     return false;
+  }
+
+  /** Returns when this server sent the latest request for `group` that got a response; -Infinity if there is none. */
+  answeredMs(group: string): number {
+    return this.state.pages.get(group)?.answeredMs ?? -Infinity;
   }
 
   /** Returns the latest epoch that the witness has granted. */

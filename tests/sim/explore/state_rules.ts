@@ -138,7 +138,7 @@ const DURATIONS: ReadonlySet<string> = new Set([
 const PRESENCE_ONLY: ReadonlySet<string> = new Set(["crowded", "slow", "unwell"]);
 
 /** Counters of which only the differences matter. */
-const EPOCHS: ReadonlySet<string> = new Set(["epoch", "claim", "under"]);
+const EPOCHS: ReadonlySet<string> = new Set(["epoch", "claim", "under", "lastEpochs"]);
 const VERSIONS: ReadonlySet<string> = new Set(["seen", "served"]);
 
 /** How a field is hashed. */

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { Engine } from "../../../core/cluster/engine.ts";
 import { joinedDurableState } from "../../../core/cluster/votes/durable.ts";
 import { World } from "../../../core/simulation/world.ts";
+import { play } from "../../sim/history.ts";
 import { clusterOf } from "../../sim/kinds.ts";
+import { parsePlan } from "../../sim/plan.ts";
 import { step } from "./quick_disk.ts";
 
 const group = "failover1";
@@ -31,28 +33,25 @@ for (
 }
 
 for (
-  const [what, isMirrorCut, isIsolated, lacks] of [
-    ["is the only current one", true, false, false],
-    ["is not the only current one", false, false, true],
-    ["is cut off from the other votes", true, true, true],
+  const [what, kind, restarts, resumes] of [
+    ["with a witness", "two-and-witness", false, true],
+    ["with a third server", "three", false, true],
+    ["after a restart of its agent", "two-and-witness", true, false],
   ] as const
 ) {
-  Deno.test(`a replica that fails while idle and ${what} ${lacks ? "may lack" : "has all"} writes`, () => {
-    const world = new World(spec, 1);
-    const own = world.machine("server1");
-    world.startAll();
-    world.run(10_000);
-    if (isIsolated) {
-      world.cut("server1", "server2");
-      for (const { name } of world.machines) world.witness.setReachable(name, false);
-    }
-    world.mirrors.get(group)!.cut = isMirrorCut;
-    world.run(10_000);
-    const { durable } = own.engine!.state();
-    assert.deepEqual(Object.keys(durable.data[group]!.current).length, isMirrorCut ? 1 : 2);
-    const copy = { volume: "volume 1", state: "diskless", together: ["server2"], failedIdle: true } as const;
-    own.deliver({ type: "copy", group, copy });
-    assert.equal(group in own.engine!.state().durable.lacking, lacks);
+  Deno.test(`the only current replica that fails while idle ${resumes ? "resumes" : "waits"} ${what}`, () => {
+    const restart = restarts ? "26 kill server=server1\n27 start server=server1\n" : "";
+    const { world } = play(
+      parsePlan(
+        `seed 1\nkind ${kind}\ngroups 1\nmirrored\nquiet 60\n0 start server=all\n4 kill server=server2\n` +
+          `5 mirror-link cut\n12 mirror-link\n20 ask server=server1 op=stop group=${group}\n` +
+          `25 copies server=server1 fail\n${restart}28 mirror-link cut\n30 copies server=server1\n` +
+          `31 ask server=server1 op=start group=${group}\n50 start server=server2\n`,
+      ),
+      { keepTrace: true },
+    );
+    const starts = world.trace.filter(({ reason }) => reason.kind === "online");
+    assert.equal(starts.some(({ ms }) => ms > 30_000 && ms < 50_000), resumes);
   });
 }
 
