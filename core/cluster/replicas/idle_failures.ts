@@ -5,7 +5,8 @@
  * ## The rule
  *
  * This server tracks its *last epoch*: the one in which the group was last online here, or the end of an unbroken
- * series of later epochs that it has won. A failure is cleared if both of these hold:
+ * series of later epochs that it has won. Only an epoch that a majority has granted or confirmed counts, because no
+ * other server can win that one. A failure is cleared if both of these hold:
  *
  * 1. It happened while the mirror was idle (`Replica.failedIdle`), and no earlier failure was open.
  * 2. After the replica is up to date again, a majority of votes reports no epoch beyond the last epoch. Only votes that
@@ -29,6 +30,7 @@ import type { LocalContext } from "../local_context.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Fencing } from "../stopping/fencing.ts";
+import { isWon } from "../votes/lease_record.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Voter } from "../votes/voter.ts";
@@ -56,9 +58,10 @@ export class IdleFailures {
   ) {}
 
   /** Runs in every step while this server holds the group. */
-  trackEpoch({ name, epoch, phase }: GroupRun): void {
+  trackEpoch({ name, epoch, phase, lease }: GroupRun): void {
     const { lastEpochs, recoveredMs } = this.state;
     if (phase === "online") recoveredMs.delete(name);
+    if (lease === null || !isWon(lease) || lease.raised) return;
     if (phase === "online" || lastEpochs.get(name) === epoch - 1) lastEpochs.set(name, epoch);
   }
 
@@ -93,7 +96,7 @@ export class IdleFailures {
       if (report === undefined || report.forgot || effectiveVoteRecord(report).epoch > epoch) continue;
       for (const vote of this.peers.heartbeat(server)!.votes) votes.add(vote);
     }
-    const record = this.witness.answeredMs(group) > afterMs ? this.witness.voteRecord(group) : undefined;
+    const record = this.witness.unchangedUntilMs(group) > afterMs ? this.witness.voteRecord(group) : undefined;
     if (record !== undefined && record.epoch <= epoch) votes.add(WITNESS_VOTE);
     return votes;
   }

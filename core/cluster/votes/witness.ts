@@ -175,14 +175,9 @@ export class Witness {
   /** Returns whether the witness has responded for `group` (default: any group) within the last lease time. */
   isReachable(group?: string): boolean {
     const { nowMs, spec: { timing: { leaseMs } } } = this.local;
-    if (group !== undefined) return nowMs - this.answeredMs(group) < leaseMs;
+    if (group !== undefined) return nowMs - (this.state.pages.get(group)?.answeredMs ?? -Infinity) < leaseMs;
     for (const { answeredMs } of this.state.pages.values()) if (nowMs - answeredMs < leaseMs) return true;
     return false;
-  }
-
-  /** Returns when this server sent the latest request for `group` that got a response; -Infinity if there is none. */
-  answeredMs(group: string): number {
-    return this.state.pages.get(group)?.answeredMs ?? -Infinity;
   }
 
   /** Returns the latest epoch that the witness has granted. */
@@ -331,6 +326,12 @@ export class Witness {
   /** Returns the witness's vote record; undefined if this server does not know the current one. */
   voteRecord(group: string): WitnessRecord | undefined {
     return this.knowsRecord(group) ? this.state.pages.get(group)!.record! : undefined;
+  }
+
+  /** Returns a time at which `voteRecord` was still the witness's record; -Infinity until a later request shows that. */
+  unchangedUntilMs(group: string): number {
+    const cached = this.state.pages.get(group);
+    return cached !== undefined && cached.answeredMs >= cached.sinceMs ? cached.answeredMs : -Infinity;
   }
 
   /** Returns whether this server knows the current record of the group. */

@@ -466,6 +466,7 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   idle_disk_that_fails_after_an_unheard_discard: "as the one before",
   idle_disk_that_fails_after_a_discard_without_a_record: "as the one before",
   idle_disk_that_fails_before_a_discard_is_known: "as the one before",
+  idle_disk_that_fails_under_a_raised_epoch: "as the one before",
   discard_that_would_come_late: "a second rule holds without its fix",
   epoch_of_a_carrier_that_slept: "without its fix the group is interrupted, which breaks no invariant here",
   epoch_that_a_returning_server_remembers: "as the one before",

@@ -159,8 +159,16 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     within: 1,
     history: "idle_disk_that_fails_before_a_discard_is_known.txt",
     file: "replicas/idle_failures.ts",
-    from: "this.witness.answeredMs(group) > afterMs",
+    from: "this.witness.unchangedUntilMs(group) > afterMs",
     to: "true",
+  },
+  {
+    name: "a raised epoch that no majority has confirmed clears the failure of an idle disk",
+    within: 1,
+    history: "idle_disk_that_fails_under_a_raised_epoch.txt",
+    file: "replicas/idle_failures.ts",
+    from: " || lease.raised",
+    to: "",
   },
   {
     name: "a discard is recorded only while the mirror holds back writes",

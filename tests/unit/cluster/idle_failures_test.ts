@@ -10,6 +10,7 @@ const group = "failover1";
  */
 function clears(changes) {
   const facts = { won: [], ownEpoch: 5, peerEpoch: 5, peerMs: 101, states: ["up-to-date"], ...changes };
+  const lease = { wonMs: 0, ...facts.lease };
   const local = {
     nowMs: 100,
     others: ["server3"],
@@ -30,10 +31,10 @@ function clears(changes) {
     { countsVotes: facts.countsVotes },
     { voteRecord: () => ({ epoch: facts.ownEpoch }) },
     { votes: ["server1"] },
-    { answeredMs: () => -Infinity },
+    { unchangedUntilMs: () => -Infinity },
   );
-  rule.trackEpoch({ name: group, epoch: 5, phase: "online" });
-  for (const epoch of facts.won) rule.trackEpoch({ name: group, epoch, phase: "starting" });
+  rule.trackEpoch({ name: group, epoch: 5, phase: "online", lease });
+  for (const epoch of facts.won) rule.trackEpoch({ name: group, epoch, phase: "activating", lease });
   rule.noteFailure(group, { failedIdle: true });
   for (const state of facts.states) rule.noteReport(group, { state });
   return rule.hasMissedNoWrite(group);
@@ -44,6 +45,7 @@ for (
     ["no vote has a later epoch", {}, true],
     ["this server has won each later epoch", { won: [6, 7], ownEpoch: 7, peerEpoch: 7 }, true],
     ["another server may have won an epoch in between", { won: [7], ownEpoch: 7, peerEpoch: 7 }, false],
+    ["this server has only claimed its epoch", { lease: { wonMs: null } }, false],
     ["the peer has a later epoch", { peerEpoch: 6 }, false],
     ["the own vote has a later epoch", { ownEpoch: 6 }, false],
     ["the peer's report may be older than the recovery", { peerMs: 100 }, false],
