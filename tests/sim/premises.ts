@@ -102,10 +102,12 @@ export const PREMISES: Readonly<Record<string, (step: Step) => boolean>> = {
     return !sent || (persisted !== undefined && !isLater(sent, persisted));
   },
 
-  "writes resume only under a record of this epoch that lists no lost replica": ({ output, state, group, after }) => {
+  "writes resume only under a record of the granted epoch that lists no lost replica": (
+    { output, state, group, after },
+  ) => {
     if (!output.commands.some((command) => command.do === "resume-writes" && command.group === group.name)) return true;
     const connected = [state.local.me, ...state.copies.seen.get(group.name)?.together ?? []];
-    return after.record !== undefined && after.record.epoch >= group.epoch &&
+    return after.record !== undefined && after.record.epoch >= (group.lease?.raised?.from ?? group.epoch) &&
       Object.keys(after.record.current).every((server) => connected.includes(server));
   },
 

@@ -84,7 +84,7 @@ const CASES = {
     (step) => sent(step).data = RECORD,
     (step) => sent(step).data = { ...RECORD, generation: 6 },
   ],
-  "writes resume only under a record of this epoch that lists no lost replica": [
+  "writes resume only under a record of the granted epoch that lists no lost replica": [
     (step) => [step.output.commands, step.after.record] = [[{ do: "resume-writes", group: "g" }], ALONE],
     (step) => step.after.record = RECORD,
     (step) => step.group.epoch = 3,

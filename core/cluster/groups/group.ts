@@ -15,7 +15,15 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { isWon, type Lease, type LeaseExtension, markTimingStale, newLease, waive } from "../votes/lease_record.ts";
+import {
+  isWon,
+  type Lease,
+  type LeaseExtension,
+  markTimingStale,
+  newLease,
+  restoredLease,
+  waive,
+} from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { isBlock } from "../freeze/pin.ts";
 import type { LocalContext } from "../local_context.ts";
@@ -618,9 +626,8 @@ export class GroupRun extends GroupFacts {
    */
   collectConfirmationsDuringCleanup(): void {
     const { epoch, won, under } = this.voter.voteRecord(this.name);
-    const { nowMs } = this.local;
     if (!this.voter.holds(this.name) || !won || under !== undefined) this.state.lease = null;
-    else this.state.lease ??= { ...newLease(this.name, epoch, this.timing), wonMs: nowMs, endedMs: nowMs };
+    else this.state.lease ??= restoredLease(this.name, epoch, this.timing, this.local.nowMs);
   }
 
   /** Triggers the last-resort action, because the leftovers of a previous agent can't be stopped. */

@@ -56,7 +56,7 @@ import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Leases } from "../votes/lease.ts";
-import { isWon } from "../votes/lease_record.ts";
+import { grantedEpoch, isWon } from "../votes/lease_record.ts";
 import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
 import type { WriteQuorum } from "../votes/write_quorum.ts";
@@ -79,7 +79,7 @@ export interface ReplicasState {
   /**
    * Group -> the number of the latest replica loss (`held`) after which the mirror was ordered to resume writes.
    *
-   * Invariant: at that order, the data record is of the group's epoch or later, and lists no replica that is lost.
+   * Invariant: at that order, the data record is of the granted epoch or later, and lists no replica that is lost.
    */
   resumed: Map<string, number>;
   idle: IdleFailuresState;
@@ -236,7 +236,8 @@ export class Replicas {
 
   /** Creates a new data record if the present one is out of date. */
   #updateRecord(run: GroupRun, replica: Replica): void {
-    const { name: group, epoch } = run;
+    const { name: group, lease } = run;
+    const epoch = lease ? grantedEpoch(lease) : run.epoch;
     const record = this.local.data.of(group);
     const current = this.#currentReplicas(run, replica, record);
     const failures = this.#recoveredFailures(run, replica, record, current);

@@ -19,8 +19,9 @@
  *
  * - One incarnation held it and named e both before the pause and in a confirmation since. Its vote record only grows,
  *   and a vote for another server would have raised the record beyond e.
- * - It is the witness, and has accepted a write since. A vote for another server would have left a later epoch there,
- *   which the holder never replaces, and without a lease the holder does not recreate a deleted record.
+ * - It is the witness, and has accepted a write since. A vote for another server would have left an epoch there that is
+ *   beyond the granted one (`grantedEpoch`). The holder never replaces such a record, and without a lease it does not
+ *   recreate a deleted one.
  *
  * The group resumes only if the remaining votes, including the tie-breaker, are no majority. Then no claim can have
  * won. Where fencing stands in for a vote, it counts as one more remaining vote, because a hibernated machine looks

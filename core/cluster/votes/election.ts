@@ -14,7 +14,7 @@ import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { StateDisk } from "./state_disk.ts";
 import type { Leases } from "./lease.ts";
-import { isWon, type Lease, newLease } from "./lease_record.ts";
+import { grantedEpoch, isWon, type Lease, newLease } from "./lease_record.ts";
 import { isPromisedTo, type VoteRecord } from "./vote_record.ts";
 import type { Voter } from "./voter.ts";
 import type { Witness } from "./witness.ts";
@@ -109,7 +109,11 @@ export class Election {
    * receives the raised epoch, for which no majority has voted, would then treat it as won and all earlier epochs as
    * over.
    *
-   * The other server may still win the raised epoch. So resources start under it only once a majority has confirmed it.
+   * Until a majority has confirmed the raised epoch, the other server may still win it. So whatever needs an epoch of
+   * this server's own uses the one that was granted (`grantedEpoch`): starting a resource, creating a data record, and
+   * replacing another server's record on the witness. Only memory tells the two epochs apart, so a startup cleanup
+   * assumes the worst. An agent that continues a group need not: the votes that confirmed the group's pin also
+   * confirmed any earlier raise, an exiting agent raises nothing, and no other server wins an epoch during a freeze.
    */
   raiseEpoch(run: GroupRun): string | undefined {
     const { me, others } = this.local;
@@ -123,7 +127,7 @@ export class Election {
     });
     if (challenger === undefined || !hasNext(this.latestEpoch(run.name))) return undefined;
     const epoch = this.#nextEpoch(run.name);
-    lease.raised = { from: lease.raised?.from ?? run.epoch, atMs: this.local.nowMs };
+    lease.raised = { from: grantedEpoch(lease), atMs: this.local.nowMs };
     run.continueUnder(epoch);
     this.voter.write(run.name, { epoch, holder: me, won: true, released: false });
     return challenger;

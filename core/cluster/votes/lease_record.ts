@@ -40,6 +40,8 @@ export interface Lease {
   epoch: number;
   /** Until a majority has confirmed a raised epoch: the epoch that the majority granted, and the time of the raise. */
   raised?: { from: number; atMs: number };
+  /** True if the epoch comes from the vote record, and so may be a raised one that nobody has confirmed. */
+  isRestored?: true;
   /** Vote -> the latest send time it has confirmed for this epoch. */
   readonly confirmedMs: Map<string, number>;
   /** Server that has itself confirmed the lease -> the latest send time. The tie-breaker never stands in for these. */
@@ -94,6 +96,11 @@ export function newLease(group: string, epoch: number, timing: GroupTiming): Lea
   };
 }
 
+/** Returns the expired lease of a previous agent, whose `epoch` comes from the vote record. */
+export function restoredLease(group: string, epoch: number, timing: GroupTiming, nowMs: number): Lease {
+  return { ...newLease(group, epoch, timing), wonMs: nowMs, endedMs: nowMs, isRestored: true };
+}
+
 /**
  * Switches a lease that has `leftMs` left to its shorter timing, unless it would then have expired already. That
  * exception is needed because the stop time counts from the expiry: after an expiry in the past, the stop could last
@@ -117,6 +124,11 @@ export function markTimingStale(lease: Lease): void {
 /** Returns whether the claim is won. */
 export function isWon({ wonMs }: Pick<Lease, "wonMs">): boolean {
   return wonMs !== null;
+}
+
+/** Returns the lease's latest epoch that a majority has granted or confirmed. No other server can win that one. */
+export function grantedEpoch({ raised, epoch }: Lease): number {
+  return raised?.from ?? epoch;
 }
 
 /** Notes that a vote has confirmed what was sent at `sentMs`. */

@@ -53,7 +53,12 @@ export class SplitBrain {
   #conflicts(run: GroupRun, from: string, report: HeartbeatGroup): boolean {
     const { status } = report;
     const voteRecord = effectiveVoteRecord(report);
-    if (!isPromisedTo(this.voter.voteRecord(run.name), this.local.me, run.epoch)) return true;
+    // A vote that returns from a transfer may have advanced past a failed claim. It then confirms no lease, but a
+    // frozen group needs none, and its thaw claims a new epoch.
+    const hasOwnVote = run.frozen
+      ? this.voter.holds(run.name)
+      : isPromisedTo(this.voter.voteRecord(run.name), this.local.me, run.epoch);
+    if (!hasOwnVote) return true;
     // Check the sender's status too: a server that has just started still has its old vote record, although nothing is
     // active there.
     if (!mayBeActive(status) || voteRecord.holder !== from || !voteRecord.won || voteRecord.released) return false;

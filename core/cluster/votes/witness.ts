@@ -46,7 +46,7 @@
  */
 import { type Stamp, stampKey } from "../reconfiguration/revision.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
-import { confirm, isWon, type Lease } from "./lease_record.ts";
+import { confirm, grantedEpoch, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../replicas/data_record.ts";
 import type { StateDisk } from "./state_disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
@@ -492,8 +492,11 @@ export class Witness {
         : undefined;
     }
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
-    // earlier one is inactive.
-    if (won) return (record?.epoch ?? 0) <= lease.epoch ? wanted : undefined;
+    // earlier one is inactive. That is not true of an epoch that is merely raised (`Election.raiseEpoch`).
+    if (won) {
+      const provenEpoch = record?.holder === me ? lease.epoch : lease.isRestored ? 0 : grantedEpoch(lease);
+      return (record?.epoch ?? 0) <= provenEpoch ? wanted : undefined;
+    }
     return (record?.epoch ?? 0) < lease.epoch && this.refusal(run.name) === undefined ? wanted : undefined;
   }
 
