@@ -107,7 +107,8 @@ export const PREMISES: Readonly<Record<string, (step: Step) => boolean>> = {
   ) => {
     if (!output.commands.some((command) => command.do === "resume-writes" && command.group === group.name)) return true;
     const connected = [state.local.me, ...state.copies.seen.get(group.name)?.together ?? []];
-    return after.record !== undefined && after.record.epoch >= (group.lease?.raised?.from ?? group.epoch) &&
+    return after.record !== undefined &&
+      (group.frozen || after.record.epoch >= (group.lease?.raised?.from ?? group.epoch)) &&
       Object.keys(after.record.current).every((server) => connected.includes(server));
   },
 

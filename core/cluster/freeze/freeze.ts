@@ -29,9 +29,8 @@ import type { Why } from "../reasons/why.ts";
 import type { Election } from "../votes/election.ts";
 import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
-import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import { FORGOTTEN_BOOT, isInForce, isRestart, type Pin } from "./pin.ts";
+import { isFreeze, isInForce, isRestart, OFF_BOOT, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 import type { FrozenSince } from "./freeze_durations.ts";
 import { updateUnmanaged } from "./unmanaged.ts";
@@ -70,7 +69,7 @@ export function mayStillRunFrozen({ me, boot, remembers, durable }: LocalContext
   const voteRecord = durable.voteRecords[group];
   if (!remembers || boot === undefined || pin === undefined) return false;
   if (!isInForce(pin) || pin.boot !== boot) return false;
-  return voteRecord !== undefined && isPromisedTo(voteRecord, me, voteRecord.epoch);
+  return voteRecord?.holder === me && !voteRecord.released;
 }
 
 /** The frozen groups of one server. */
@@ -84,7 +83,7 @@ export class Freeze {
     private readonly groups: readonly GroupRun[],
     private readonly voteTransfer: Pick<VoteTransfer, "explain">,
     private readonly revisions: Pick<ConfigRevisions, "isChanging" | "mayBeRemoved">,
-    private readonly election: Pick<Election, "reclaim">,
+    private readonly election: Pick<Election, "reclaim" | "hasOwnVote">,
   ) {}
 
   /**
@@ -197,14 +196,17 @@ export class Freeze {
     if (this.#mayMissFreeze(run.name)) return;
     const isFreezeRequested = this.local.pins.isFreezeRequested(run.name);
     if (run.frozen) {
+      // A thaw needs a won lease. But even during the freeze, the mirror needs this server's own vote to write alone.
+      const needsClaim = !isFreezeRequested || !this.election.hasOwnVote(run) || (run.lease && !isWon(run.lease));
+      if (needsClaim && !leaving) this.#reclaim(run);
       if (isFreezeRequested || leaving) this.#disarm(run);
       else this.#thaw(run);
     } else if (run.phase === "offline") {
       // All resources are down. An unconfirmed pin is ended, so that it does not hold up other servers for long.
       if (!isFreezeRequested || pin.boot === undefined) this.#endOwnPin(run);
-    } else if (run.active && pin.boot === FORGOTTEN_BOOT) {
+    } else if (run.active && isFreeze(pin) && pin.boot !== undefined && pin.boot !== this.local.boot) {
       // This server lost its state, and has since started the group again under a lease. The old pin may never have
-      // been confirmed, so only a new pin, confirmed by its own majority, can replace that lease.
+      // been confirmed, or is of an earlier boot. Only a new pin, confirmed by its own majority, can replace that lease.
       this.local.pins.end(run.name, this.local.me);
     } else if (run.phase === "online") {
       if (pin.boot === undefined && !isFreezeRequested) this.local.pins.end(run.name, this.local.me);
@@ -249,10 +251,13 @@ export class Freeze {
     this.local.issueCommand({ do: "guard", group, armed: false });
   }
 
-  /** Ends the pin of a running group, once the group has its lease and its dead man's switch again. */
-  #thaw(run: GroupRun): void {
+  #reclaim(run: GroupRun): void {
     const { me } = this.local, peer = this.election.reclaim(run);
     if (peer !== undefined) this.local.log(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
+  }
+
+  /** Ends the pin of a running group, once the group has its lease and its dead man's switch again. */
+  #thaw(run: GroupRun): void {
     if (!this.#hasStableLease(run)) return this.#disarm(run);
     const switchState = this.#switchState(run.name);
     if (switchState.is === "armed") {
@@ -266,7 +271,8 @@ export class Freeze {
 
   #endOwnPin(run: GroupRun): void {
     const { boot } = this.local.pins.of(run.name, this.local.me);
-    this.local.pins.end(run.name, this.local.me);
+    const mayHaveLostRecord = !run.active && this.local.durable.forgot[run.name];
+    this.local.pins.end(run.name, this.local.me, mayHaveLostRecord ? OFF_BOOT : undefined);
     if (boot === undefined) return;
     this.local.log(info({ kind: "thawed", group: run.name, me: this.local.me }));
   }

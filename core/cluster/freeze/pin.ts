@@ -36,7 +36,10 @@ export const FORGOTTEN_BOOT = "forgotten";
 /** The `boot` of a pin whose group is left to the operator (`unmanaged.ts`) is this prefix, followed by the boot ID. */
 export const UNMANAGED_BOOT = "down ";
 
-/** The `boot` of a pin that was ended because its server was confirmed off. No special value is a real boot ID. */
+/**
+ * The `boot` of a pin that was ended because its server was confirmed off, or by a server that had lost its state. No
+ * special value is a real boot ID.
+ */
 export const OFF_BOOT = "off";
 
 /**

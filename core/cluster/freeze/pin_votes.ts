@@ -20,7 +20,8 @@ export class PinVotes {
 
   /** Returns whether the confirmation of the current pin, which sets its `boot` field, is on this server's disk. */
   isConfirmed(group: string): boolean {
-    return this.stateDisk.pins(group)[this.local.me]?.boot !== undefined;
+    const { me, pins } = this.local, persisted = this.stateDisk.pins(group)[me];
+    return persisted?.number === pins.of(group, me).number && persisted.boot !== undefined;
   }
 
   /** Returns whether a majority reports that a pin of an earlier boot has not ended (`unmanaged.ts`). */

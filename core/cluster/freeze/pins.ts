@@ -45,6 +45,8 @@
  *   (`votes/lost_state.ts`), and every heartbeat contains the sender's pins.
  * - A **holder that has lost its disk** recovers its own pin in the same way. The others may not yet know that the pin
  *   was confirmed, although the operator does. So the holder keeps the group down until a thaw, as after a reboot.
+ *   Only the witness may still have the pin, and the group may still run if the machine was not rebooted. So until its
+ *   startup cleanup has ended, such a server neither grants the group nor transfers its vote (`votes/voter.ts`).
  * - A **transferred vote** arrives in a heartbeat, and so with the pins of the server that gives it.
  * - A **newly added server** is treated like one that has lost its disk. `baton apply` neither adds nor removes servers
  *   during a freeze.
@@ -57,9 +59,9 @@
  * missing, which is then started after the thaw. After a reboot, the agent runs its startup cleanup. The pin stays, so
  * Baton starts the group nowhere until an operator thaws it (`unmanaged.ts`).
  *
- * A pin that was ended because A was off records that cause. A server that receives it distrusts its replica of the
- * group's data, because A may have written alone (`replicas/replica_fitness.ts`). By step 3, the next active server has
- * received it.
+ * A pin that was ended because A was off, or after A had lost its state, records that. A server that receives it
+ * distrusts its replica of the group's data, because A may have written alone (`replicas/replica_fitness.ts`). By step 3,
+ * the next active server has received it.
  *
  * A server to which a group is pinned is never fenced, because its silence does not indicate a failure.
  *
@@ -172,7 +174,7 @@ export class Pins {
     // Only this server creates its own pins. So if it first learns of one from others, it has lost its state, and marks
     // the pin with `FORGOTTEN_BOOT` unless the pin already has a `boot`.
     const { me } = this.local;
-    // A server that was confirmed off may have written data that no other replica has, and no voter could record that.
+    // A server that was confirmed off, or lost its state, may have written data that no other replica has, and no voter could record that.
     // So the local replica may be outdated.
     const wasOff = ([server, pin]: [string, Pin]) => server !== me && pin !== mine[server] && pin.boot === OFF_BOOT;
     if (Object.entries(merged).some(wasOff)) this.local.data.doubt(group);

@@ -237,7 +237,8 @@ export class AgentShutdown {
       this.local.log(warning({ kind: "vote-kept", me: this.local.me, unheard }));
       return;
     }
-    this.voteTransfer.give(taker);
+    if (this.voteTransfer.isWithheld) this.state.voteTransferDone = true;
+    else this.voteTransfer.give(taker);
   }
 
   #exit(): void {

@@ -61,7 +61,8 @@ export class DataRecords {
 
   /**
    * If the sender has lost its state, doubts the records of the groups that are frozen (in maintenance mode) there,
-   * according to `pins`. Only the sender could have known whether it continued alone (`replicas.ts`).
+   * according to `pins`. Only the sender could have known whether it continued alone (`replicas.ts`). The end of its pin
+   * says the same (`freeze/pins.ts`), but not if it runs 0.4.0 or earlier.
    */
   doubtFrozen({ from, groups }: AdmittedHeartbeat, pins: Pins): void {
     for (const { name, mirrored } of this.local.spec.groups) {

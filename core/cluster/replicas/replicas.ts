@@ -79,7 +79,8 @@ export interface ReplicasState {
   /**
    * Group -> the number of the latest replica loss (`held`) after which the mirror was ordered to resume writes.
    *
-   * Invariant: at that order, the data record is of the granted epoch or later, and lists no replica that is lost.
+   * Invariant: at that order, the data record lists no replica that is lost. Unless the group is frozen, it is of the
+   * granted epoch or later.
    */
   resumed: Map<string, number>;
   idle: IdleFailuresState;
@@ -237,8 +238,10 @@ export class Replicas {
   /** Creates a new data record if the present one is out of date. */
   #updateRecord(run: GroupRun, replica: Replica): void {
     const { name: group, lease } = run;
-    const epoch = lease ? grantedEpoch(lease) : run.epoch;
     const record = this.local.data.of(group);
+    // A frozen group may run under an epoch that it has only claimed (`Election.reclaim`). Another server can still win
+    // that epoch once this one is confirmed off, and its records must then be the later ones.
+    const epoch = run.frozen && record ? record.epoch : lease ? grantedEpoch(lease) : run.epoch;
     const current = this.#currentReplicas(run, replica, record);
     const failures = this.#recoveredFailures(run, replica, record, current);
     if (this.#isChosen(run, replica)) this.state.chosen.add(group);
@@ -352,8 +355,8 @@ export class Replicas {
     const serversOff = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
     const all = new Set(this.fencing.countsVotes ? [...votes, ...serversOff] : votes);
     if (this.local.spec.tieBreaker && this.#countsTieBreaker(servers, serversOff)) all.add(TIE_BREAKER_VOTE);
-    // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server is
-    // confirmed off, and that server then doubts its own data.
+    // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server thaws
+    // it, is confirmed off or loses its state. In the last two cases, that server doubts its own data (`freeze/pins.ts`).
     if (all.size < (run.frozen ? 1 : this.local.majority)) return;
     this.state.resumed.set(group, replica.held);
     this.local.issueCommand({ do: "resume-writes", group, held: replica.held });

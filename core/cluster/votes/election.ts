@@ -113,7 +113,8 @@ export class Election {
    * this server's own uses the one that was granted (`grantedEpoch`): starting a resource, creating a data record, and
    * replacing another server's record on the witness. Only memory tells the two epochs apart, so a startup cleanup
    * assumes the worst. An agent that continues a group need not: the votes that confirmed the group's pin also
-   * confirmed any earlier raise, an exiting agent raises nothing, and no other server wins an epoch during a freeze.
+   * confirmed any earlier raise, an exiting agent raises nothing, and no other server wins an epoch while a frozen
+   * group runs.
    */
   raiseEpoch(run: GroupRun): string | undefined {
     const { me, others } = this.local;
@@ -137,20 +138,22 @@ export class Election {
    * Lets the holder of a frozen group (`baton freeze`) claim it again while it runs. Voters that have recorded a later
    * claim of another server confirm no earlier epoch, and without them the group may never get the lease that its thaw
    * needs. This is an ordinary claim, won only by a majority. Meanwhile the freeze excludes other servers, whatever the
-   * epoch (`freeze/pins.ts`). If a claim begins, returns the server that has recorded the competing claim.
+   * epoch (`freeze/pins.ts`). This server's own vote is such a voter too, if it has returned from a transfer with a later
+   * epoch. If a claim begins, returns the other server that has recorded the competing claim.
    */
   reclaim(run: GroupRun): string | undefined {
     const { name, lease } = run;
-    if (!run.frozen || lease === null) return undefined;
-    if (this.isAgreed(lease)) {
-      if (!isWon(lease) && this.hasOwnVote(run) && this.isRequested(run)) this.win(lease);
+    if (!run.frozen || lease === null || !this.voter.holds(name)) return undefined;
+    const hasOwnVote = this.hasOwnVote(run);
+    if (hasOwnVote && this.isAgreed(lease)) {
+      if (!isWon(lease) && this.isRequested(run)) this.win(lease);
       return undefined;
     }
     const challenger = this.local.others.find((server) => {
       const record = this.peers.isReachable(server) ? this.peers.groupReport(server, name)?.voteRecord : undefined;
       return record !== undefined && record.epoch >= run.epoch && !isPromisedTo(record, this.local.me, run.epoch);
     });
-    if (challenger === undefined || !hasNext(this.latestEpoch(name))) return undefined;
+    if ((hasOwnVote && challenger === undefined) || !hasNext(this.latestEpoch(name))) return undefined;
     const { epoch } = this.claim(name);
     run.continueUnder(epoch);
     run.changeLease({ ...newLease(name, epoch, lease.timing), askedMs: this.local.nowMs });

@@ -54,7 +54,7 @@ export class SplitBrain {
     const { status } = report;
     const voteRecord = effectiveVoteRecord(report);
     // A vote that returns from a transfer may have advanced past a failed claim. It then confirms no lease, but a
-    // frozen group needs none, and its thaw claims a new epoch.
+    // frozen group needs none, and claims a new epoch (`Election.reclaim`).
     const hasOwnVote = run.frozen
       ? this.voter.holds(run.name)
       : isPromisedTo(this.voter.voteRecord(run.name), this.local.me, run.epoch);

@@ -34,6 +34,7 @@
  * @module
  */
 import type { StateDisk } from "./state_disk.ts";
+import { isFreeze } from "../freeze/pin.ts";
 import type { LocalContext } from "../local_context.ts";
 import type { AdmittedHeartbeat, HeartbeatVoteTransfer } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
@@ -158,6 +159,11 @@ export class VoteTransfer {
    */
   get knowsSerial(): boolean {
     return this.#durable.closed[this.local.me] !== undefined;
+  }
+
+  /** True if this server withholds its vote until its startup cleanup has ended. A taker would not. */
+  get isWithheld(): boolean {
+    return this.voter.mayRunForgottenGroup;
   }
 
   receive(heartbeat: AdmittedHeartbeat): void {
@@ -337,10 +343,12 @@ export class VoteTransfer {
     const inherited = new Map<string, VoteRecord>();
     // Include groups that the local configuration does not have yet: the vote may have been used for them.
     for (const [name, { voteRecord: theirs }] of Object.entries(heartbeat.groups)) {
+      // A frozen group has kept running here without the vote, and the taker may never have received that promise.
+      const isFrozenHere = this.voter.holds(name) && isFreeze(this.local.pins.of(name, this.local.me));
       const voteRecord = mergeTransferredRecord(
         this.voter.voteRecord(name),
         theirs,
-        isBound,
+        isBound || isFrozenHere,
         this.local.spec.tieBreaker,
       );
       if (voteRecord === null) {

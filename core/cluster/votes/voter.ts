@@ -309,13 +309,14 @@ export class Voter {
    * startup cleanup has ended: with a witness, a tie-breaker, a fence or another server's vote, this server may have
    * won the group alone and then lost its state. Even an agent with stored state can't always rule that out, because
    * the previous agent may have started without any. But in that case the wait is limited to the time that the previous
-   * agent's dead man's switch needs.
+   * agent's dead man's switch needs. A frozen group has no such switch, and only the witness may know that it is frozen.
    */
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;
     const { spec, remembers, startedMs, durable } = this.local;
     const canWinAlone = spec.tieBreaker || spec.fence;
     if (canWinAlone && !remembers) return Infinity;
+    if (spec.witness && durable.voteTransfer.unsure.length > 0) return Infinity;
     return canWinAlone || durable.voteTransfer.unsure.length > 0
       ? startedMs + this.groupWaits.waitMs(group)
       : -Infinity;

@@ -494,7 +494,8 @@ export class Witness {
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
     // earlier one is inactive. That is not true of an epoch that is merely raised (`Election.raiseEpoch`).
     if (won) {
-      const provenEpoch = record?.holder === me ? lease.epoch : lease.isRestored ? 0 : grantedEpoch(lease);
+      const mayBeRaised = lease.isRestored && this.local.others.length === 1;
+      const provenEpoch = record?.holder === me ? lease.epoch : mayBeRaised ? 0 : grantedEpoch(lease);
       return (record?.epoch ?? 0) <= provenEpoch ? wanted : undefined;
     }
     return (record?.epoch ?? 0) < lease.epoch && this.refusal(run.name) === undefined ? wanted : undefined;

@@ -381,6 +381,11 @@ export const HARMLESS: readonly { name: string; why: string }[] = [
     why: "the wait only saves a write. The law itself is in tests/unit/cluster/witness_cleanup_test.ts",
   },
   {
+    name: "a server that has forgotten a freeze is believed to have forgotten nothing about the data",
+    why:
+      "the end of its pin says so too, except in earlier releases. The rule is in tests/unit/cluster/data_records_test.ts",
+  },
+  {
     name: "what an operator has given up once is given up for ever",
     why: "the request also ends when its server could not win the group any more, and only then another one goes on",
   },

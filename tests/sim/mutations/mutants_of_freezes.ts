@@ -104,8 +104,8 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     name: "a frozen group keeps an epoch that no majority can confirm",
     within: 1,
     file: "votes/election.ts",
-    from: "if (!run.frozen || lease === null) return undefined;",
-    to: "if (run || lease === null) return undefined;",
+    from: "if (!run.frozen || lease === null ||",
+    to: "if (run || lease === null ||",
     history: "thaw_after_a_withdrawn_claim.txt",
   },
 ];

@@ -212,14 +212,6 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     to: "",
   },
   {
-    name: "a server that has forgotten a freeze is believed to have forgotten nothing about the data",
-    within: 1,
-    history: "frozen_group_that_went_on_alone_and_was_forgotten.txt",
-    file: "replicas/data_records.ts",
-    from: "if (isInForce(pins.of(name, from))) this.doubt(name);",
-    to: "",
-  },
-  {
     name: "a server does not learn from the witness which copies are current",
     within: 1,
     history: "old_data_never_takes_the_group.txt",
