@@ -181,7 +181,7 @@ export function newState(start: EngineStart): EngineState {
     lateness: newAckLatency(),
     tieBreaker: newTieBreaker(),
     witness: newWitness(spec),
-    voter: newVoter(spec.groups.map(({ name }) => name)),
+    voter: newVoter(spec),
     voteTransfer: newVoteTransfer(local),
     fencing: newFencing(),
     freeze: newFreeze(),

@@ -215,7 +215,7 @@ const MESSAGES: Formatters<JournalEvents> = {
   "vote-kept": ({ me, unheard }) =>
     `The remaining servers may lose quorum when ${me} stops. Baton normally adjusts the votes to prevent that, ` +
     `but can't do so now. ${me} started without saved state, and has not yet learned the cluster's state ` +
-    `from ${list(unheard)}.`,
+    `from ${list(voters(unheard))}.`,
   "vote-held": ({ me, votes }) =>
     `${list(votes)} stopped gracefully. To keep quorum, ${me} now casts its own vote plus one on behalf of ` +
     `${votes.length === 1 ? "the" : "each"} stopped server.`,

@@ -45,8 +45,9 @@
  *   (`votes/lost_state.ts`), and every heartbeat contains the sender's pins.
  * - A **holder that has lost its disk** recovers its own pin in the same way. The others may not yet know that the pin
  *   was confirmed, although the operator does. So the holder keeps the group down until a thaw, as after a reboot.
- *   Only the witness may still have the pin, and the group may still run if the machine was not rebooted. So until its
- *   startup cleanup has ended, such a server neither grants the group nor transfers its vote (`votes/voter.ts`).
+ *   Only the witness may still have the pin, and the group may still run if the machine was not rebooted. So such a
+ *   server neither grants the group nor transfers its vote until it has read the witness, has seen the group run
+ *   elsewhere, or has finished its startup cleanup (`votes/voter.ts`).
  * - A **transferred vote** arrives in a heartbeat, and so with the pins of the server that gives it.
  * - A **newly added server** is treated like one that has lost its disk. `baton apply` neither adds nor removes servers
  *   during a freeze.

@@ -17,6 +17,7 @@ import type { Dependencies } from "./dependencies.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
+import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { LocalContext } from "../local_context.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -231,14 +232,15 @@ export class AgentShutdown {
       this.state.voteTransferDone = true;
       return;
     }
-    if (!this.voteTransfer.knowsSerial) {
+    const { knowsSerial, isWithheld } = this.voteTransfer;
+    if (!knowsSerial || isWithheld) {
       this.state.voteTransferDone = true;
       const unheard = this.local.others.filter((server) => !this.peers.everHeard(server));
+      if (isWithheld) unheard.push(WITNESS_VOTE);
       this.local.log(warning({ kind: "vote-kept", me: this.local.me, unheard }));
       return;
     }
-    if (this.voteTransfer.isWithheld) this.state.voteTransferDone = true;
-    else this.voteTransfer.give(taker);
+    this.voteTransfer.give(taker);
   }
 
   #exit(): void {

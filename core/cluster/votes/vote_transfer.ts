@@ -161,9 +161,9 @@ export class VoteTransfer {
     return this.#durable.closed[this.local.me] !== undefined;
   }
 
-  /** True if this server withholds its vote until its startup cleanup has ended. A taker would not. */
+  /** True if this server must keep its vote, because a taker would not know of a group that may be frozen here. */
   get isWithheld(): boolean {
-    return this.voter.mayRunForgottenGroup;
+    return this.voter.mayRunForgottenFreeze;
   }
 
   receive(heartbeat: AdmittedHeartbeat): void {

@@ -59,6 +59,7 @@ import type { Peers } from "../protocol/peers.ts";
 import type { HungDiskState } from "../recovery/hung_disk_state.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
+import type { ClusterSpec } from "../spec.ts";
 import { awaitedServers, recordConfirmedOff } from "./lost_state.ts";
 import {
   advancedTo,
@@ -81,11 +82,15 @@ export interface VoterState {
   opened: Map<string, boolean>;
   /** Groups whose first startup cleanup has not ended. */
   unswept: Set<string>;
+  /** Those of them for which the witness may have a pin to this server that no other server knows. */
+  unverified: Set<string>;
 }
 
 /** Returns the state of a voter that has received no heartbeat yet. */
-export function newVoter(unswept: readonly string[]): VoterState {
-  return { listened: new Set(), sinceMs: new Map(), opened: new Map(), unswept: new Set(unswept) };
+export function newVoter({ groups, witness }: Pick<ClusterSpec, "groups" | "witness">): VoterState {
+  const unswept = new Set(groups.map(({ name }) => name));
+  const unverified = new Set(witness ? unswept : []);
+  return { listened: new Set(), sinceMs: new Map(), opened: new Map(), unswept, unverified };
 }
 
 /** This server as a voter. */
@@ -144,6 +149,8 @@ export class Voter {
     ) {
       const report = heartbeat.groups[group.name];
       if (!report) continue;
+      // The sender could not run a group that is frozen here.
+      if (report.status === "online" && !report.paused) this.state.unverified.delete(group.name);
       const mine = this.voteRecord(group.name);
       if (
         report.voteRecord.epoch > mine.epoch && this.#isStillBinding(group.name, mine, report, heartbeat.from)
@@ -230,6 +237,11 @@ export class Voter {
     if (updated !== mine) this.write(group, updated);
   }
 
+  /** Notes that the witness has responded for the group, so that this server knows the pins there. */
+  noteWitnessRead(group: string): void {
+    this.state.unverified.delete(group);
+  }
+
   /** Grants or refuses the claims in a heartbeat. */
   voteOnClaims(heartbeat: AdmittedHeartbeat): void {
     for (const { name } of this.local.spec.groups) {
@@ -304,19 +316,34 @@ export class Voter {
     return [...this.state.unswept].some((group) => this.local.nowMs < this.#mayRunUntilMs(group));
   }
 
+  /** True if any group may be frozen here although no server knows it. */
+  get mayRunForgottenFreeze(): boolean {
+    return [...this.state.unverified].some((group) => this.#mayBeFrozen(group));
+  }
+
+  /**
+   * Returns whether this server has lost its state, and only the witness can tell that the group is not frozen here. If
+   * no server knows of any election, the cluster counts as new, so that it can start without the witness. That is wrong
+   * only if the other servers have been cut off ever since the group's first claim.
+   */
+  #mayBeFrozen(group: string): boolean {
+    return this.state.unverified.has(group) && this.local.durable.voteTransfer.unsure.length > 0 &&
+      this.voteRecord(group).epoch > 0;
+  }
+
   /**
    * Returns until when the group may still run here although no vote record shows it. That is possible until the first
    * startup cleanup has ended: with a witness, a tie-breaker, a fence or another server's vote, this server may have
    * won the group alone and then lost its state. Even an agent with stored state can't always rule that out, because
    * the previous agent may have started without any. But in that case the wait is limited to the time that the previous
-   * agent's dead man's switch needs. A frozen group has no such switch, and only the witness may know that it is frozen.
+   * agent's dead man's switch needs. A frozen group has no such switch.
    */
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;
     const { spec, remembers, startedMs, durable } = this.local;
     const canWinAlone = spec.tieBreaker || spec.fence;
     if (canWinAlone && !remembers) return Infinity;
-    if (spec.witness && durable.voteTransfer.unsure.length > 0) return Infinity;
+    if (this.#mayBeFrozen(group)) return Infinity;
     return canWinAlone || durable.voteTransfer.unsure.length > 0
       ? startedMs + this.groupWaits.waitMs(group)
       : -Infinity;
@@ -340,7 +367,7 @@ export class Voter {
    */
   announceOpenGroups(groups: readonly { name: string; phase: Phase }[]): void {
     for (const { name, phase } of groups) {
-      if (phase !== "sweeping") this.state.unswept.delete(name);
+      if (phase !== "sweeping" && this.state.unswept.delete(name)) this.state.unverified.delete(name);
       const open = this.open(name);
       if (this.state.opened.get(name) !== open) this.local.urgent = true;
       this.state.opened.set(name, open);

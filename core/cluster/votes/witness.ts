@@ -394,6 +394,7 @@ export class Witness {
       return this.#handleLateResponse(event, cached, lease);
     }
     const { outcome } = event;
+    if (outcome.kind === "record" || outcome.kind === "none") this.voter.noteWitnessRead(event.group);
     if (outcome.kind === "unreached") {
       this.#handleNoResponse(cached, outcome);
       return undefined;

@@ -195,15 +195,15 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "forgotten_freeze_that_only_the_witness_knows.txt",
     file: "groups/agent_shutdown.ts",
-    from: "if (this.voteTransfer.isWithheld)",
-    to: "if (false)",
+    from: "!knowsSerial || isWithheld",
+    to: "!knowsSerial",
   },
   {
     name: "a server that has lost its state relies on a dead man's switch that a freeze has disarmed",
     within: 1,
     history: "forgotten_freeze_with_a_slow_cleanup.txt",
     file: "votes/voter.ts",
-    from: "if (spec.witness && durable.voteTransfer.unsure.length > 0) return Infinity;",
+    from: "if (this.#mayBeFrozen(group)) return Infinity;",
     to: "",
   },
   {
