@@ -35,6 +35,9 @@ const EVACUATION_MS = 60_000;
  */
 const RELEASE_INTERVALS = 2;
 
+/** How long a shutdown waits for a startup cleanup that withholds the vote, which other groups may need. */
+const WITHHELD_VOTE_WAIT_MS = 30_000;
+
 /** A power action on this machine. */
 export interface PowerRequest {
   action: "shutdown" | "reboot";
@@ -150,6 +153,8 @@ export class AgentShutdown {
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
     if (this.groups.some((run) => (run.leased && !this.agentRestarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
+      const mayWait = !skipsWaits && this.local.nowMs - this.state.beganMs! < WITHHELD_VOTE_WAIT_MS;
+      if (mayWait && this.voteTransfer.isWithheld) return;
       this.state.downMs = this.local.nowMs;
       this.local.urgent = true;
       this.#transferVoteIfNeeded();

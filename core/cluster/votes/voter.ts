@@ -237,7 +237,7 @@ export class Voter {
     if (updated !== mine) this.write(group, updated);
   }
 
-  /** Notes that the witness has responded for the group, so that this server knows the pins there. */
+  /** Notes that this server has read the group's record, with its pins. A deleted record proves nothing. */
   noteWitnessRead(group: string): void {
     this.state.unverified.delete(group);
   }

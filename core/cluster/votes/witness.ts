@@ -394,7 +394,6 @@ export class Witness {
       return this.#handleLateResponse(event, cached, lease);
     }
     const { outcome } = event;
-    if (outcome.kind === "record" || outcome.kind === "none") this.voter.noteWitnessRead(event.group);
     if (outcome.kind === "unreached") {
       this.#handleNoResponse(cached, outcome);
       return undefined;
@@ -552,6 +551,7 @@ export class Witness {
     lease: Lease | null,
   ): VoteRecord | undefined {
     this.local.pins.merge(group, record.pins);
+    this.voter.noteWitnessRead(group);
     this.local.data.learn(group, record.data);
     const ownLostWrite = cached.lost.find(({ record: lost }) =>
       lost.writer === record.writer && lost.write === record.write

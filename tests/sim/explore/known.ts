@@ -497,6 +497,8 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   standby_that_stops_during_its_cleanup: "it guards against a wait, which ends with the faults",
   new_standby_that_stops_during_its_cleanup: "it guards against a wait, which ends with the faults",
   first_start_with_a_slow_cleanup_and_no_witness: "it guards against a wait, which ends with the faults",
+  new_server_of_two_groups_that_stops_during_its_cleanup: "it takes two groups",
+  forgotten_freeze_whose_record_is_deleted: "it takes more faults than a budget allows",
   cleanup_among_four_servers_after_a_witness_outage: "it takes four servers",
   raised_epoch_that_no_majority_voted_for: "it takes five servers",
   route_change_that_lands_late: "there are no routes",
