@@ -81,6 +81,8 @@ Deno.test("recovery scripts: a failure names the program and its last output, or
   });
   assert.match(failures[1]?.message ?? "", /\/nowhere\/script does not exist/);
   await wording(t, failures[2]?.message ?? "");
+  // A missing program can end before the timer that paces spawns (`spawn_pacing.ts`), which would count as a leak.
+  await sleep(1);
 });
 
 Deno.test("recovery scripts: one that takes too long is killed with its children", async () => {
