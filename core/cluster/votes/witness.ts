@@ -494,11 +494,19 @@ export class Witness {
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
     // earlier one is inactive. That is not true of an epoch that is merely raised (`Election.raiseEpoch`).
     if (won) {
-      const mayBeRaised = lease.isRestored && this.local.others.length === 1;
+      const mayBeRaised = lease.isRestored && this.local.others.length === 1 && !this.#isConfirmedByIdlePeer(lease);
       const provenEpoch = record?.holder === me ? lease.epoch : mayBeRaised ? 0 : grantedEpoch(lease);
       return (record?.epoch ?? 0) <= provenEpoch ? wanted : undefined;
     }
     return (record?.epoch ?? 0) < lease.epoch && this.refusal(run.name) === undefined ? wanted : undefined;
+  }
+
+  /**
+   * Returns whether another server has confirmed the lease's epoch, and has nothing of the group running. A confirmation
+   * alone is not enough: that server may have won the same epoch, and then lost its state.
+   */
+  #isConfirmedByIdlePeer({ group, agreeingMs }: Lease): boolean {
+    return [...agreeingMs.keys()].some((server) => this.peers.groupReport(server, group)?.idle);
   }
 
   /** Returns whether the lease needs the witness: the servers' own last confirmation is older than is healthy. */

@@ -151,6 +151,14 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "a startup cleanup trusts the confirmation of a server on which the group may still run",
+    within: 1,
+    history: "raised_epoch_that_a_wiped_winner_confirms.txt",
+    file: "votes/witness.ts",
+    from: "(server) => this.peers.groupReport(server, group)?.idle)",
+    to: "() => true)",
+  },
+  {
     name: "a data record is created under a raised epoch that no majority has confirmed",
     within: 1,
     history: "data_record_under_a_raised_epoch.txt",
