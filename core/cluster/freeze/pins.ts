@@ -175,8 +175,8 @@ export class Pins {
     // Only this server creates its own pins. So if it first learns of one from others, it has lost its state, and marks
     // the pin with `FORGOTTEN_BOOT` unless the pin already has a `boot`.
     const { me } = this.local;
-    // A server that was confirmed off, or lost its state, may have written data that no other replica has, and no voter could record that.
-    // So the local replica may be outdated.
+    // A server that was confirmed off, or lost its state, may have written data that no other replica has, and no voter
+    // could record that. So the local replica may be outdated.
     const wasOff = ([server, pin]: [string, Pin]) => server !== me && pin !== mine[server] && pin.boot === OFF_BOOT;
     if (Object.entries(merged).some(wasOff)) this.local.data.doubt(group);
     const own = merged[me];

@@ -35,7 +35,7 @@ const EVACUATION_MS = 60_000;
  */
 const RELEASE_INTERVALS = 2;
 
-/** How long a shutdown waits for a startup cleanup that withholds the vote, which other groups may need. */
+/** How long a shutdown waits for a startup cleanup that withholds a vote that the other servers need. */
 const WITHHELD_VOTE_WAIT_MS = 30_000;
 
 /** A power action on this machine. */
@@ -154,7 +154,7 @@ export class AgentShutdown {
     if (this.groups.some((run) => (run.leased && !this.agentRestarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
       const mayWait = !skipsWaits && this.local.nowMs - this.state.beganMs! < WITHHELD_VOTE_WAIT_MS;
-      if (mayWait && this.voteTransfer.isWithheld) return;
+      if (mayWait && this.voteTransfer.isWithheld && this.#neededTaker() !== undefined) return;
       this.state.downMs = this.local.nowMs;
       this.local.urgent = true;
       this.#transferVoteIfNeeded();
@@ -220,8 +220,8 @@ export class AgentShutdown {
     return anotherServerStays ? "server" : "cluster";
   }
 
-  /** Transfers this server's vote if the remaining servers would have no majority without it. */
-  #transferVoteIfNeeded(): void {
+  /** Returns the server that should get this one's vote, if the remaining servers would have no majority without it. */
+  #neededTaker(): string | undefined {
     const remaining = this.local.others.filter((server) => this.peers.isReachable(server) && !this.peers.left(server));
     const votes = new Set(remaining.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []));
     const activeServer = remaining.find((server) =>
@@ -233,7 +233,12 @@ export class AgentShutdown {
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
     // just started may reach it without having its vote yet.
     const externalVotes = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
-    if (taker === undefined || votes.size + externalVotes >= this.local.majority) {
+    return votes.size + externalVotes < this.local.majority ? taker : undefined;
+  }
+
+  #transferVoteIfNeeded(): void {
+    const taker = this.#neededTaker();
+    if (taker === undefined) {
       this.state.voteTransferDone = true;
       return;
     }

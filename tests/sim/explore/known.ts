@@ -485,6 +485,7 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   promise_taken_over_under_an_earlier_epoch: "it takes four servers",
   paused_group_under_a_raised_epoch: "it takes more changes of the network than a budget allows",
   cleanup_under_a_raised_epoch: "as the one before",
+  raised_epoch_that_a_wiped_winner_confirms: "as the one before",
   data_record_under_a_raised_epoch: "as the one before",
   frozen_group_whose_vote_returns_advanced: "as the one before",
   frozen_group_whose_vote_advanced_loses_its_standby: "as the one before",
@@ -498,6 +499,9 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   new_standby_that_stops_during_its_cleanup: "it guards against a wait, which ends with the faults",
   first_start_with_a_slow_cleanup_and_no_witness: "it guards against a wait, which ends with the faults",
   new_server_of_two_groups_that_stops_during_its_cleanup: "it takes two groups",
+  replaced_server_whose_vote_is_not_needed: "it takes two groups",
+  failing_cleanup_after_a_move_that_the_witness_missed:
+    "it guards against a needless reboot, which breaks no invariant",
   forgotten_freeze_whose_record_is_deleted: "it takes more faults than a budget allows",
   cleanup_among_four_servers_after_a_witness_outage: "it takes four servers",
   raised_epoch_that_no_majority_voted_for: "it takes five servers",
