@@ -46,8 +46,7 @@ $| = 1;
 
 die "this server's settings are broken\n" if -e "/var/lib/shape/$group.broken";
 if (unlink "/var/lib/shape/$group.dies") {
-  # Baton must see the process first, also on a loaded machine. Otherwise it waits for the whole grace period.
-  sleep 2;
+  sleep 0.3;
   die "a mistake in the settings\n";
 }
 
