@@ -26,6 +26,7 @@ import {
   killCgroup,
   killIfPaused,
   logins,
+  namedInCgroup,
   removeEmptyCgroups,
 } from "./linux/cgroups.ts";
 import { LOGIN_PREFIX, LOGIN_VARIABLE } from "./linux/logins.ts";
@@ -185,6 +186,7 @@ export const CGROUPS: Cgroups = {
     const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
     return { all, outside: missing.filter((_, at) => outside[at]).map(describeProcess) };
   },
+  inside: namedInCgroup,
   kill: killCgroup,
   async terminate(mark) {
     for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) {

@@ -359,6 +359,6 @@ export class GroupOrders {
 
   /** Returns whether the latest start of a resource left processes, and none that Baton can't track. */
   tracks(resource: string): boolean {
-    return this.#group.fences.isFullyTracked({ name: resource });
+    return this.#group.fences.isFullyTracked({ name: resource }) || this.#group.processes.hasExitedEarly(resource);
   }
 }

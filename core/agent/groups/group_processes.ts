@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { until, withDeadline } from "../../base/deadline.ts";
+import { atMost, until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { JournalEvent } from "../../cluster/reasons/journal_events.ts";
 import type { Processes } from "../../cluster/stopping/process_tracking.ts";
@@ -16,6 +16,12 @@ import { NO_RESOURCE, resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { formatProcesses } from "./leftover_processes.ts";
+
+/**
+ * On a loaded machine, a scan can outlast a daemon that dies early. So if it takes this long after a start, the cgroup
+ * is also read directly. Not at once, because the helpers of a start command, such as `tee`, exit just after it.
+ */
+const SLOW_SCAN_MS = 50;
 
 /** The dependencies of process tracking. */
 export interface ProcessesParts {
@@ -28,6 +34,9 @@ export interface ProcessesParts {
 
 /** The processes of one group. */
 export class GroupProcesses {
+  /** The resources whose latest start left processes that all exited during the scan. */
+  readonly #exitedEarly = new Set<string>();
+
   constructor(private readonly group: () => GroupConfig, private readonly parts: ProcessesParts) {}
 
   /** Returns whether a resource runs programs, so that it can have processes. */
@@ -54,6 +63,7 @@ export class GroupProcesses {
   async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Processes>> {
     const { os, server, mark = "" } = this.parts;
     const { cgroups } = os;
+    this.#exitedEarly.delete(resource.name);
     if (this.isUnit(resource)) {
       return async () => {
         const all = await os.serviceMembers!(traitsOf(resource, server).occupies!.name, signal);
@@ -73,9 +83,18 @@ export class GroupProcesses {
       };
     }
     return async () => {
-      const { all, outside } = await cgroups.members(resourceMark(mark, resource.name));
+      const own = resourceMark(mark, resource.name), scan = cgroups.members(own);
+      const early = await atMost(SLOW_SCAN_MS, scan) ? [] : cgroups.inside(own);
+      const { all, outside } = await scan;
+      const hasExited = all.length === 0 && early.length > 0 && clientsIn(early).length === 0;
+      if (hasExited && !signal.aborted) this.#exitedEarly.add(resource.name);
       return { all, clients: clientsIn(all), outside };
     };
+  }
+
+  /** Returns whether the latest start of a resource left processes that were all gone by the end of the scan. */
+  hasExitedEarly(resource: string): boolean {
+    return this.#exitedEarly.has(resource);
   }
 
   /** Returns the processes that are only in the group's job object, such as those that Baton 0.4.0 has started. */

@@ -58,6 +58,14 @@ export function inCgroup(mark: string): number[] {
   return [...processesIn(cgroup), ...loginsOf(mark).flatMap(processesIn)];
 }
 
+/** Returns the processes of {@linkcode inCgroup}, each as `NAME (process PID)`. */
+export function namedInCgroup(mark: string): string[] {
+  return inCgroup(mark).flatMap((pid) => {
+    const name = read(`/proc/${pid}/comm`).trim();
+    return name === "" ? [] : [`${name} (process ${pid})`];
+  });
+}
+
 function processesIn(cgroup: string): number[] {
   const listed = read(join(cgroup, "cgroup.procs"));
   const below = childrenOf(cgroup).map(processesIn);
@@ -153,6 +161,8 @@ function attempt<T>(work: () => T): T | undefined {
 export interface Cgroups {
   /** Returns all processes of a mark, and those outside its cgroup (undefined if it can't have a cgroup). */
   members(mark: string): Promise<{ all: string[]; outside: string[] | undefined }>;
+  /** Returns the processes in the cgroups of a mark, without a scan. */
+  inside(mark: string): string[];
   /** Sends SIGKILL to the cgroups of a mark, without a scan and without waiting. Returns false if it can't. */
   kill(mark: string): boolean;
   /** Sends SIGTERM and SIGCONT to the processes of a mark. */

@@ -13,7 +13,7 @@ import { lacks } from "../../kit/needs.ts";
 import { down, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, resource } from "../../unit/agent/helpers.ts";
 import { inDirectory } from "../../kit/directory.ts";
-import { until } from "../../kit/wait.ts";
+import { sleep, until } from "../../kit/wait.ts";
 
 const signal = new AbortController().signal;
 const ignore = lacks("the members of resources", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
@@ -213,3 +213,32 @@ Deno.test("process tracking: only login sessions with running processes count", 
     }
     assert.deepEqual(logins(dir), ["session-c1.scope"]);
   }));
+
+for (
+  const [what, start, isSeen] of [
+    ["a daemon", daemon(), true],
+    [
+      "a container engine's client",
+      'cp "$(command -v sleep)" "$1/docker"; "$1/docker" 600 >/dev/null 2>&1 & ' +
+      "until grep -q docker /proc/$!/comm; do sleep 0.02; done",
+      false,
+    ],
+    ["nothing", "true", false],
+  ]
+) {
+  test(`a start that leaves ${what} until a slow scan ends ${isSeen ? "has" : "has not"} died`, [
+    { name: "db", start },
+  ], async ({ order, orders, os, mark }) => {
+    os.cgroups = {
+      ...CGROUPS,
+      async members(own) {
+        await sleep(300);
+        await killMarked(mark, signal);
+        return await CGROUPS.members(own);
+      },
+    };
+    await order(up("db"));
+    assert.equal(orders.tracks("db"), isSeen);
+    await order(down("db"));
+  });
+}
