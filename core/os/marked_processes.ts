@@ -22,11 +22,11 @@ import { sharedRead } from "../base/shared_read.ts";
 import {
   cgroupOf,
   type Cgroups,
+  daemonsInCgroup,
   inCgroup,
   killCgroup,
   killIfPaused,
   logins,
-  namedInCgroup,
   removeEmptyCgroups,
 } from "./linux/cgroups.ts";
 import { LOGIN_PREFIX, LOGIN_VARIABLE } from "./linux/logins.ts";
@@ -186,7 +186,7 @@ export const CGROUPS: Cgroups = {
     const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
     return { all, outside: missing.filter((_, at) => outside[at]).map(describeProcess) };
   },
-  inside: namedInCgroup,
+  daemons: daemonsInCgroup,
   kill: killCgroup,
   async terminate(mark) {
     for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) {

@@ -19,7 +19,8 @@ import { formatProcesses } from "./leftover_processes.ts";
 
 /**
  * On a loaded machine, a scan can outlast a daemon that dies early. So if it takes this long after a start, the cgroup
- * is also read directly. Not at once, because the helpers of a start command, such as `tee`, exit just after it.
+ * is also read directly. Only daemons count then: a start that hands its service to another manager may leave a brief
+ * background command, such as `curl`.
  */
 const SLOW_SCAN_MS = 50;
 
@@ -34,7 +35,7 @@ export interface ProcessesParts {
 
 /** The processes of one group. */
 export class GroupProcesses {
-  /** The resources whose latest start left processes that all exited during the scan. */
+  /** The resources whose latest start left daemons that all exited during the scan. */
   readonly #exitedEarly = new Set<string>();
 
   constructor(private readonly group: () => GroupConfig, private readonly parts: ProcessesParts) {}
@@ -84,7 +85,7 @@ export class GroupProcesses {
     }
     return async () => {
       const own = resourceMark(mark, resource.name), scan = cgroups.members(own);
-      const early = await atMost(SLOW_SCAN_MS, scan) ? [] : cgroups.inside(own);
+      const early = await atMost(SLOW_SCAN_MS, scan) ? [] : cgroups.daemons(own);
       const { all, outside } = await scan;
       const hasExited = all.length === 0 && early.length > 0 && clientsIn(early).length === 0;
       if (hasExited && !signal.aborted) this.#exitedEarly.add(resource.name);
@@ -92,7 +93,7 @@ export class GroupProcesses {
     };
   }
 
-  /** Returns whether the latest start of a resource left processes that were all gone by the end of the scan. */
+  /** Returns whether the latest start of a resource left daemons that were all gone by the end of the scan. */
   hasExitedEarly(resource: string): boolean {
     return this.#exitedEarly.has(resource);
   }

@@ -58,12 +58,20 @@ export function inCgroup(mark: string): number[] {
   return [...processesIn(cgroup), ...loginsOf(mark).flatMap(processesIn)];
 }
 
-/** Returns the processes of {@linkcode inCgroup}, each as `NAME (process PID)`. */
-export function namedInCgroup(mark: string): string[] {
-  return inCgroup(mark).flatMap((pid) => {
-    const name = read(`/proc/${pid}/comm`).trim();
-    return name === "" ? [] : [`${name} (process ${pid})`];
+/**
+ * Returns the processes of {@linkcode inCgroup}, each as `NAME (process PID)`, if all of them are in sessions that they
+ * have begun themselves, as daemons do. Otherwise returns none.
+ */
+export function daemonsInCgroup(mark: string): string[] {
+  const found = inCgroup(mark).flatMap((pid) => {
+    // Fields 2 and 6 of proc_pid_stat(5).
+    const [, name, session] = /\((.*)\) \S+ \d+ \d+ (\d+)/s.exec(read(`/proc/${pid}/stat`)) ?? [];
+    return name === undefined ? [] : [{ pid, name, session: Number(session) }];
   });
+  const pids = new Set(found.map(({ pid }) => pid));
+  return found.every(({ session }) => pids.has(session))
+    ? found.map(({ name, pid }) => `${name} (process ${pid})`)
+    : [];
 }
 
 function processesIn(cgroup: string): number[] {
@@ -161,8 +169,8 @@ function attempt<T>(work: () => T): T | undefined {
 export interface Cgroups {
   /** Returns all processes of a mark, and those outside its cgroup (undefined if it can't have a cgroup). */
   members(mark: string): Promise<{ all: string[]; outside: string[] | undefined }>;
-  /** Returns the processes in the cgroups of a mark, without a scan. */
-  inside(mark: string): string[];
+  /** Returns the processes in the cgroups of a mark, without a scan, if all of them are daemons. */
+  daemons(mark: string): string[];
   /** Sends SIGKILL to the cgroups of a mark, without a scan and without waiting. Returns false if it can't. */
   kill(mark: string): boolean;
   /** Sends SIGTERM and SIGCONT to the processes of a mark. */

@@ -217,9 +217,11 @@ Deno.test("process tracking: only login sessions with running processes count", 
 for (
   const [what, start, isSeen] of [
     ["a daemon", daemon(), true],
+    ["a background command", "sleep 600 >/dev/null 2>&1 &", false],
+    ["a background command that waits for a new session", "setsid -fw sleep 600 >/dev/null 2>&1 &", false],
     [
       "a container engine's client",
-      'cp "$(command -v sleep)" "$1/docker"; "$1/docker" 600 >/dev/null 2>&1 & ' +
+      'cp "$(command -v sleep)" "$1/docker"; setsid "$1/docker" 600 >/dev/null 2>&1 & ' +
       "until grep -q docker /proc/$!/comm; do sleep 0.02; done",
       false,
     ],
