@@ -214,6 +214,16 @@ Deno.test("process tracking: only login sessions with running processes count", 
     assert.deepEqual(logins(dir), ["session-c1.scope"]);
   }));
 
+/** Cgroups whose scan is slow, and outlasts all processes of a mark. */
+const killingScan = (mark) => ({
+  ...CGROUPS,
+  async members(own) {
+    await sleep(300);
+    await killMarked(mark, signal);
+    return await CGROUPS.members(own);
+  },
+});
+
 for (
   const [what, start, isSeen] of [
     ["a daemon", daemon(), true],
@@ -231,16 +241,20 @@ for (
   test(`a start that leaves ${what} until a slow scan ends ${isSeen ? "has" : "has not"} died`, [
     { name: "db", start },
   ], async ({ order, orders, os, mark }) => {
-    os.cgroups = {
-      ...CGROUPS,
-      async members(own) {
-        await sleep(300);
-        await killMarked(mark, signal);
-        return await CGROUPS.members(own);
-      },
-    };
+    os.cgroups = killingScan(mark);
     await order(up("db"));
     assert.equal(orders.tracks("db"), isSeen);
     await order(down("db"));
   });
 }
+
+test("a daemon that died during a slow scan says nothing about the next start", [
+  { name: "db", start: `[ -e "$1/up" ] || { ${daemon()}; }` },
+], async ({ order, orders, os, mark }) => {
+  os.cgroups = killingScan(mark);
+  for (const isSeen of [true, false]) {
+    await order(up("db"));
+    assert.equal(orders.tracks("db"), isSeen);
+    await order(down("db"));
+  }
+});
