@@ -112,7 +112,7 @@ export class Election {
    * Until a majority has confirmed the raised epoch, the other server may still win it. So whatever needs an epoch of
    * this server's own uses the one that was granted (`grantedEpoch`): starting a resource, creating a data record, and
    * replacing another server's record on the witness. Only memory tells the two epochs apart, so a startup cleanup
-   * assumes the worst until the other server is idle and confirms its epoch. An agent that continues a group need not:
+   * assumes the worst until the other server is idle and reports its epoch. An agent that continues a group need not:
    * the votes that confirmed the group's pin also confirmed any earlier raise, an exiting agent raises nothing, and no
    * other server wins an epoch while a frozen group runs.
    */

@@ -494,7 +494,7 @@ export class Witness {
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
     // earlier one is inactive. That is not true of an epoch that is merely raised (`Election.raiseEpoch`).
     if (won) {
-      const mayBeRaised = lease.isRestored && this.local.others.length === 1 && !this.#isConfirmedByIdlePeer(lease);
+      const mayBeRaised = lease.isRestored && this.local.others.length === 1 && !this.#isKnownToIdlePeer(lease);
       const provenEpoch = record?.holder === me ? lease.epoch : mayBeRaised ? 0 : grantedEpoch(lease);
       return (record?.epoch ?? 0) <= provenEpoch ? wanted : undefined;
     }
@@ -502,11 +502,17 @@ export class Witness {
   }
 
   /**
-   * Returns whether another server has confirmed the lease's epoch, and has nothing of the group running. A confirmation
-   * alone is not enough: that server may have won the same epoch, and then lost its state.
+   * Returns whether another server has persisted the lease's epoch or a later one, and is idle. It can then run the group
+   * only under a later epoch. The epoch alone is not enough, because that server may have won it. The report must be
+   * newer than this agent, and so than any raise.
    */
-  #isConfirmedByIdlePeer({ group, agreeingMs }: Lease): boolean {
-    return [...agreeingMs.keys()].some((server) => this.peers.groupReport(server, group)?.idle);
+  #isKnownToIdlePeer({ group, epoch }: Lease): boolean {
+    const { me, others, incarnation } = this.local;
+    return others.some((server) => {
+      const report = this.peers.groupReport(server, group);
+      if (!report?.idle || report.voteRecord.epoch < epoch) return false;
+      return this.peers.heartbeat(server)?.acks[me]?.incarnation === incarnation;
+    });
   }
 
   /** Returns whether the lease needs the witness: the servers' own last confirmation is older than is healthy. */

@@ -502,6 +502,7 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   replaced_server_whose_vote_is_not_needed: "it takes two groups",
   failing_cleanup_after_a_move_that_the_witness_missed:
     "it guards against a needless reboot, which breaks no invariant",
+  failing_cleanup_after_a_release_that_the_witness_missed: "as the one before",
   forgotten_freeze_whose_record_is_deleted: "it takes more faults than a budget allows",
   cleanup_among_four_servers_after_a_witness_outage: "it takes four servers",
   raised_epoch_that_no_majority_voted_for: "it takes five servers",

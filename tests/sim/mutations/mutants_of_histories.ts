@@ -155,8 +155,8 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "raised_epoch_that_a_wiped_winner_confirms.txt",
     file: "votes/witness.ts",
-    from: "(server) => this.peers.groupReport(server, group)?.idle)",
-    to: "() => true)",
+    from: "if (!report?.idle || ",
+    to: "if (!report || ",
   },
   {
     name: "a data record is created under a raised epoch that no majority has confirmed",
