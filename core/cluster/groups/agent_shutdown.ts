@@ -16,6 +16,7 @@
 import type { Dependencies } from "./dependencies.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
+import { mayBeActive } from "./status.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { LocalContext } from "../local_context.ts";
@@ -228,12 +229,23 @@ export class AgentShutdown {
       this.groups.some(({ name }) => this.peers.groupReport(server, name)?.status === "online")
     );
     const taker = [activeServer, ...remaining].find((server) =>
-      server !== undefined && this.groupWaits.canKeepPromises(server) && this.revisions.mayGetVote(server)
+      server !== undefined && this.groupWaits.canKeepPromises(server) && this.revisions.mayGetVote(server) &&
+      !this.#leavesWithoutState(server)
     );
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
     // just started may reach it without having its vote yet.
     const externalVotes = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
     return votes.size + externalVotes < this.local.majority ? taker : undefined;
+  }
+
+  /**
+   * Returns whether `server` has lost its state, runs nothing, and is leaving. It may be waiting for its startup cleanup,
+   * and would only exit with this server's vote, which this server needs if it returns alone.
+   */
+  #leavesWithoutState(server: string): boolean {
+    const heartbeat = this.peers.heartbeat(server);
+    return heartbeat?.leaving === true && heartbeat.voteTransfer.unsure.length > 0 &&
+      !Object.values(heartbeat.groups).some(({ status }) => mayBeActive(status));
   }
 
   #transferVoteIfNeeded(): void {
