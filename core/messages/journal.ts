@@ -214,8 +214,8 @@ const MESSAGES: Formatters<JournalEvents> = {
     `casting an extra vote, but ${to} did not confirm.`,
   "vote-kept": ({ me, unheard }) =>
     `The remaining servers may lose quorum when ${me} stops. Baton normally adjusts the votes to prevent that, ` +
-    `but can't do so now. ${me} started without saved state, and has not yet learned the cluster's state ` +
-    `from ${list(voters(unheard))}.`,
+    `but can't do so now. ${me} started without saved state, and has not yet ` +
+    (unheard.length > 0 ? `learned the cluster's state from ${list(unheard)}.` : "finished its startup cleanup."),
   "vote-held": ({ me, votes }) =>
     `${list(votes)} stopped gracefully. To keep quorum, ${me} now casts its own vote plus one on behalf of ` +
     `${votes.length === 1 ? "the" : "each"} stopped server.`,

@@ -18,7 +18,6 @@ import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import { mayBeActive } from "./status.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { LocalContext } from "../local_context.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -258,7 +257,6 @@ export class AgentShutdown {
     if (!knowsSerial || isWithheld) {
       this.state.voteTransferDone = true;
       const unheard = this.local.others.filter((server) => !this.peers.everHeard(server));
-      if (isWithheld) unheard.push(WITNESS_VOTE);
       this.local.log(warning({ kind: "vote-kept", me: this.local.me, unheard }));
       return;
     }

@@ -161,9 +161,9 @@ export class VoteTransfer {
     return this.#durable.closed[this.local.me] !== undefined;
   }
 
-  /** True if this server must keep its vote, because a taker would not know of a group that may be frozen here. */
+  /** True if this server must keep its vote, because a taker would not know of a group that may still run here. */
   get isWithheld(): boolean {
-    return this.voter.mayRunForgottenFreeze;
+    return this.voter.mayRunAfterLossOfState;
   }
 
   receive(heartbeat: AdmittedHeartbeat): void {

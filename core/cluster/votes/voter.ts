@@ -316,9 +316,18 @@ export class Voter {
     return [...this.state.unswept].some((group) => this.local.nowMs < this.#mayRunUntilMs(group));
   }
 
-  /** True if any group may be frozen here although no server knows it. */
-  get mayRunForgottenFreeze(): boolean {
-    return [...this.state.unverified].some((group) => this.#mayBeFrozen(group));
+  /**
+   * True if this server has lost its state, and a group that has run may be frozen here, or the previous agent's dead
+   * man's switch may still be stopping it. No vote record would tell that to a server that took over this one's vote.
+   */
+  get mayRunAfterLossOfState(): boolean {
+    const { remembers, durable, nowMs, startedMs } = this.local;
+    if (remembers && durable.voteTransfer.unsure.length === 0) return false;
+    return [...this.state.unswept].some((group) =>
+      this.#mayBeFrozen(group) ||
+      (this.voteRecord(group).epoch > 0 &&
+        nowMs < Math.min(this.#mayRunUntilMs(group), startedMs + this.groupWaits.waitMs(group)))
+    );
   }
 
   /**

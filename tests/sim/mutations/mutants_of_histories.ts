@@ -159,6 +159,14 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "if (!report || ",
   },
   {
+    name: "a server without state transfers its vote while its switch is still stopping a group",
+    within: 1,
+    history: "wiped_active_server_that_stops_during_its_cleanup.txt",
+    file: "votes/voter.ts",
+    from: "startedMs + this.groupWaits.waitMs(group)))",
+    to: "startedMs))",
+  },
+  {
     name: "a data record is created under a raised epoch that no majority has confirmed",
     within: 1,
     history: "data_record_under_a_raised_epoch.txt",
