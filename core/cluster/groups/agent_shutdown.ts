@@ -35,7 +35,7 @@ const EVACUATION_MS = 60_000;
  */
 const RELEASE_INTERVALS = 2;
 
-/** How long a shutdown waits for a startup cleanup that withholds a vote that the other servers need. */
+/** The shortest time that a shutdown allows a startup cleanup that withholds a vote that the other servers need. */
 const WITHHELD_VOTE_WAIT_MS = 30_000;
 
 /** A power action on this machine. */
@@ -153,7 +153,7 @@ export class AgentShutdown {
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
     if (this.groups.some((run) => (run.leased && !this.agentRestarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
-      const mayWait = !skipsWaits && this.local.nowMs - this.state.beganMs! < WITHHELD_VOTE_WAIT_MS;
+      const mayWait = !skipsWaits && this.local.nowMs - this.state.beganMs! < this.#withheldVoteWaitMs();
       if (mayWait && this.voteTransfer.isWithheld && this.#neededTaker() !== undefined) return;
       this.state.downMs = this.local.nowMs;
       this.local.urgent = true;
@@ -167,6 +167,11 @@ export class AgentShutdown {
     if (this.local.nowMs - this.state.downMs < this.local.spec.timing.intervalMs) return;
     if (!skipsWaits && this.#isAnotherStillStopping()) return;
     this.#exit();
+  }
+
+  /** Returns how long to wait for a withheld vote. It covers each group's wait, after which only a freeze withholds it. */
+  #withheldVoteWaitMs(): number {
+    return Math.max(WITHHELD_VOTE_WAIT_MS, ...this.groups.map(({ name }) => this.groupWaits.waitMs(name)));
   }
 
   /** Stops the groups that are not stuck, and exits as soon as waiting is useless or unsafe. */

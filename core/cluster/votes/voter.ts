@@ -319,13 +319,14 @@ export class Voter {
   /**
    * True if this server has lost its state, and a group that has run may be frozen here, or the previous agent's dead
    * man's switch may still be stopping it. No vote record would tell that to a server that took over this one's vote.
+   * With a fence, a group may have run although the other server has heard of no election.
    */
   get mayRunAfterLossOfState(): boolean {
-    const { remembers, durable, nowMs, startedMs } = this.local;
+    const { spec, remembers, durable, nowMs, startedMs } = this.local;
     if (remembers && durable.voteTransfer.unsure.length === 0) return false;
     return [...this.state.unswept].some((group) =>
       this.#mayBeFrozen(group) ||
-      (this.voteRecord(group).epoch > 0 &&
+      ((this.voteRecord(group).epoch > 0 || spec.fence) &&
         nowMs < Math.min(this.#mayRunUntilMs(group), startedMs + this.groupWaits.waitMs(group)))
     );
   }

@@ -167,6 +167,22 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "startedMs))",
   },
   {
+    name: "a server without state forgets that it may have won through a fence",
+    within: 1,
+    history: "wiped_active_server_that_restarts_and_stops.txt",
+    file: "votes/vote_transfer.ts",
+    from: " || this.local.spec.fence;",
+    to: ";",
+  },
+  {
+    name: "a server without state trusts that nothing ran, although it has a fence",
+    within: 1,
+    history: "wiped_first_holder_that_stops_during_its_cleanup.txt",
+    file: "votes/voter.ts",
+    from: ".epoch > 0 || spec.fence)",
+    to: ".epoch > 0)",
+  },
+  {
     name: "a data record is created under a raised epoch that no majority has confirmed",
     within: 1,
     history: "data_record_under_a_raised_epoch.txt",
