@@ -83,8 +83,8 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "lost_state_after_a_win_with_the_witness.txt",
     file: "votes/vote_transfer.ts",
-    from: " || this.local.spec.witness;",
-    to: ";",
+    from: " || this.local.spec.witness ||",
+    to: " ||",
   },
   {
     name: "a voter without memory takes the epoch of a server that still cleans up for over",
