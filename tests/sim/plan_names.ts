@@ -32,6 +32,7 @@ export const PARAMETERS: Readonly<Record<string, readonly string[]>> = {
   "first-verdict": ["in"],
   "foreign-thaw": ["server"],
   "forge": ["server", "as"],
+  "forget-loss": ["server"],
   "grow": ["server"],
   "hang": ["server", "for"],
   "heal": [],

@@ -192,6 +192,10 @@ const ACTS: Readonly<Record<string, Act>> = {
       if (hasRisen(world)) machine.installedVersion = NEWEST_VERSION;
     }
   },
+  /** Clears `unsure` in the stored state, as 0.4.0 can before its startup cleanup has ended. */
+  "forget-loss": ({ servers }) => {
+    for (const { disk } of servers()) if (disk) disk.voteTransfer.unsure = [];
+  },
   /** Sets the duration of each write to the disk; without `sync` the disk is fast again. */
   disk: ({ params, servers }) => {
     for (const machine of servers()) {

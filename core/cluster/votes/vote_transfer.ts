@@ -223,13 +223,14 @@ export class VoteTransfer {
   /**
    * Removes the sender from `unsure` if it holds its own vote, which shows that it did not pass the vote on through
    * this server. But this server may have won a group without the sender, using a vote that it has since returned, the
-   * witness or a fence. The entry then stays until the startup cleanup has ended, and withholds this server's vote
-   * (`voter.ts`).
+   * witness, a tie-breaker or a fence. The entry then stays until the startup cleanup has ended, and withholds this
+   * server's vote (`voter.ts`).
    */
   #resolveUnsure({ from, voteTransfer: { give, ask } }: AdmittedHeartbeat): void {
     const state = this.#durable;
     if (give || ask || !state.unsure.includes(from)) return;
-    const mayHaveWon = state.closed[from] !== undefined || this.local.spec.witness || this.local.spec.fence;
+    const { witness, tieBreaker, fence } = this.local.spec;
+    const mayHaveWon = state.closed[from] !== undefined || witness || tieBreaker || fence;
     if (mayHaveWon && this.voter.mayRunForgottenGroup) return;
     state.unsure = state.unsure.filter((server) => server !== from);
     this.local.markDirty();

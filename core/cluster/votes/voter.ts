@@ -317,17 +317,16 @@ export class Voter {
   }
 
   /**
-   * True if this server has lost its state, and a group that has run may be frozen here, or the previous agent's dead
-   * man's switch may still be stopping it. No vote record would tell that to a server that took over this one's vote.
-   * With a fence, a group may have run although the other server has heard of no election.
+   * True if this server has lost its state, and a group may be frozen here, or the previous agent's dead man's switch
+   * may still be stopping it. No vote record would tell that to a server that took over this one's vote. This holds at
+   * epoch 0 too, because the other servers may have missed even the first election.
    */
   get mayRunAfterLossOfState(): boolean {
-    const { spec, remembers, durable, nowMs, startedMs } = this.local;
+    const { remembers, durable, nowMs, startedMs } = this.local;
     if (remembers && durable.voteTransfer.unsure.length === 0) return false;
     return [...this.state.unswept].some((group) =>
       this.#mayBeFrozen(group) ||
-      ((this.voteRecord(group).epoch > 0 || spec.fence) &&
-        nowMs < Math.min(this.#mayRunUntilMs(group), startedMs + this.groupWaits.waitMs(group)))
+      nowMs < Math.min(this.#mayRunUntilMs(group), startedMs + this.groupWaits.waitMs(group))
     );
   }
 
@@ -345,8 +344,9 @@ export class Voter {
    * Returns until when the group may still run here although no vote record shows it. That is possible until the first
    * startup cleanup has ended: with a witness, a tie-breaker, a fence or another server's vote, this server may have
    * won the group alone and then lost its state. Even an agent with stored state can't always rule that out, because
-   * the previous agent may have started without any. But in that case the wait is limited to the time that the previous
-   * agent's dead man's switch needs. A frozen group has no such switch.
+   * the previous agent may have started without any, and 0.4.0 can clear `unsure` before its cleanup has ended. But in
+   * that case the wait is limited to the time that the previous agent's dead man's switch needs. A frozen group has no
+   * such switch.
    */
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;
