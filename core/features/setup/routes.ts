@@ -47,6 +47,12 @@ export interface SetupParts {
   errorMessageOf(thrown: unknown): string;
 }
 
+/** The body of a request from the page, before validation. */
+interface Form {
+  values?: unknown;
+  mayRestart?: unknown;
+}
+
 /** Returns the routes. */
 export function setupRoutes({ draft, start, secret, finished, errorMessageOf }: SetupParts): Hono {
   const app = new Hono();
@@ -60,13 +66,16 @@ export function setupRoutes({ draft, start, secret, finished, errorMessageOf }: 
     return context.json({ error: "Open the complete URL that baton setup printed, including the part after #." }, 401);
   });
   app.post("/setup/start", (context) => context.json(start as object));
-  app.post("/setup/review", async (context) => context.json(await draft.review((await context.req.json()).values)));
-  app.post(
-    "/setup/preflight",
-    async (context) => context.json(await draft.preflight((await context.req.json()).values)),
-  );
+  app.post("/setup/review", async (context) => {
+    const { values } = await context.req.json<Form>();
+    return context.json(await draft.review(values));
+  });
+  app.post("/setup/preflight", async (context) => {
+    const { values } = await context.req.json<Form>();
+    return context.json(await draft.preflight(values));
+  });
   app.post("/setup/finish", async (context) => {
-    const { values, mayRestart } = await context.req.json();
+    const { values, mayRestart } = await context.req.json<Form>();
     const message = await draft.finish(values, mayRestart === true);
     finished(message);
     return context.json(message);

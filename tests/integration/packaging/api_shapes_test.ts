@@ -1,20 +1,33 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { apiShapes } from "../../../packaging/api_shapes.ts";
 import { inDirectory } from "../../kit/directory.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
+
+const SCRIPT = `
+  import { apiShapes } from "./packaging/api_shapes.ts";
+  console.log(JSON.stringify(await apiShapes(Deno.args[0]), null, 2));`;
+
+/** Runs in a process of its own, because TypeScript gives no way to wait for its compiler's exit. */
+async function printedShapes(root) {
+  const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["eval", SCRIPT, root],
+    cwd: ROOT,
+  }).output();
+  assert.ok(success, new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout);
+}
 
 function shapesOf(source) {
   return inDirectory(async (root) => {
     await Deno.mkdir(join(root, "core"));
     await Deno.writeTextFile(join(root, "core/a.ts"), source);
-    return JSON.parse(JSON.stringify(apiShapes(root)));
+    return JSON.parse(await printedShapes(root));
   });
 }
 
 Deno.test("API shapes: the committed schemas are those of the types", async () => {
   const committed = await Deno.readTextFile(join(ROOT, "core/http/shapes.json"));
-  assert.equal(committed, `${JSON.stringify(apiShapes(ROOT), null, 2)}\n`, "run: deno task generate");
+  assert.equal(committed, await printedShapes(ROOT), "run: deno task generate");
 });
 
 Deno.test("API shapes: a type's fields, comments and tags become its schema", async () => {
