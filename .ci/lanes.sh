@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The parts that .ci/run and .ci/labs share: installing tools, running lanes, and the count on the last line.
-# Both run as root on Debian with Node and npm, from the root of the repository.
+# Both run as root on Debian with Node 26 and npm, from the root of the repository.
 
 deno() { npx -y deno@2.9.6 "$@"; }
 

@@ -17,6 +17,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0, persist-credentials: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: sudo --preserve-env=PATH env "PATH=$PATH" bash -c 'chown -R root . && bash .ci/run'
 
   pack:
@@ -25,6 +27,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: sudo apt-get update && sudo apt-get install -y rpm wixl
       - run: bash .ci/release "${TAG:-v$(node -p 'require("./deno.json").version')}" dist/release
         env:
@@ -44,6 +48,8 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/download-artifact@v4
         with: { name: release, path: dist/release }
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: bash .ci/windows dist/release
         shell: bash
 

@@ -42,12 +42,17 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0, persist-credentials: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - uses: mamba-org/setup-micromamba@v2
+        with: { environment-name: labs, create-args: gcc=16 python=3.15 }
       - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring
       - env:
           SCRIPT: ${{ needs.list.outputs.script }}
           SUITE: ${{ matrix.suite }}
           SEED: ${{ inputs.seed }}
+        # A login shell has the programs of that environment in its path.
+        shell: bash -el {0}
         run: |
           sudo chown -R root .
           sudo env "PATH=$PATH" bash "$SCRIPT" "$SUITE" ${SEED:+"$SEED"}

@@ -59,7 +59,7 @@ async function install({ directory, python }: PythonEnv): Promise<void> {
   await run(
     system,
     ["-m", "venv", "--clear", directory],
-    "a virtual environment can't be made: install Python 3 with venv",
+    "a virtual environment can't be made: install Python 3.15 with venv",
   );
   await run(
     python,

@@ -63,7 +63,7 @@ async function preloaded(): Promise<string> {
     `xstate-${createHash("sha256").update(source).digest("hex").slice(0, 16)}.so`,
     async (directory) => {
       const library = join(directory, "library");
-      await run(["cc", "-O2", "-shared", "-fPIC", "-o", library, "-x", "c", "-"], source);
+      await run(["cc", "-std=gnu23", "-O2", "-shared", "-fPIC", "-o", library, "-x", "c", "-"], source);
       return library;
     },
   );

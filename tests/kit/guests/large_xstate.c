@@ -20,7 +20,7 @@ static long (*real)(int, pid_t, void *, void *);
 static char padded[32768];
 static size_t host_size;
 
-__attribute__((constructor)) static void find(void) { real = dlsym(RTLD_NEXT, "ptrace"); }
+[[gnu::constructor]] static void find() { real = dlsym(RTLD_NEXT, "ptrace"); }
 
 long ptrace(int request, pid_t pid, void *address, void *data) {
   if (request != SETREGSET || (uintptr_t)address != NT_X86_XSTATE) return real(request, pid, address, data);

@@ -147,7 +147,7 @@ export class SlowCluster {
 
   async #compile(): Promise<void> {
     const { success, stderr } = await new Deno.Command(Deno.env.get("CC") ?? "cc", {
-      args: ["-shared", "-fPIC", "-O2", "-o", join(this.directory, "slow_sync.so"), SOURCE, "-ldl"],
+      args: ["-std=gnu23", "-shared", "-fPIC", "-O2", "-o", join(this.directory, "slow_sync.so"), SOURCE, "-ldl"],
     }).output();
     assert.ok(success, `slow_sync.c could not be compiled: ${new TextDecoder().decode(stderr)}`);
   }

@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static void wait_for_the_disk(void) {
+static void wait_for_the_disk() {
   const char *path = getenv("SLOW_SYNC");
   char text[16] = {0};
   int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
@@ -18,7 +18,7 @@ static void wait_for_the_disk(void) {
   close(file);
   long ms = atol(text);
   struct timespec time = {ms / 1000, (ms % 1000) * 1000000L};
-  if (ms > 0) nanosleep(&time, NULL);
+  if (ms > 0) nanosleep(&time, nullptr);
 }
 
 int fsync(int file) {

@@ -18,7 +18,7 @@
 static unsigned char *packets[MAX_PACKETS];
 static size_t lengths[MAX_PACKETS];
 
-static double now(void) {
+static double now() {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   return time.tv_sec + time.tv_nsec / 1e9;
@@ -60,7 +60,7 @@ int main(int count, char **arguments) {
       else sent++;
     }
     struct timespec pause = {0, PAUSE_NS};
-    nanosleep(&pause, NULL);
+    nanosleep(&pause, nullptr);
   }
   printf("%ld\n", sent);
   return 0;

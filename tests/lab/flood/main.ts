@@ -93,8 +93,8 @@ async function flood(directory: string, port: number, packets: readonly Uint8Arr
 }
 
 async function compile(directory: string): Promise<void> {
-  const args = ["-O2", "-Wall", "-Wextra", "-o", join(directory, "generator"), GENERATOR];
-  if (!await succeeds("cc", "--version")) throw new Error("there is no C compiler here: install gcc");
+  const args = ["-std=gnu23", "-O2", "-Wall", "-Wextra", "-o", join(directory, "generator"), GENERATOR];
+  if (!await succeeds("cc", "--version")) throw new Error("there is no C compiler here: install GCC 16");
   const { success, stderr } = await new Deno.Command("cc", { args, stdin: "null" }).output();
   if (!success) throw new Error(new TextDecoder().decode(stderr));
 }

@@ -33,7 +33,7 @@ static volatile long long ends_ms = NEVER;
 static volatile BOOL is_stopping, is_hung, is_replaying;
 
 /* The time on the clock of the lab. */
-static long long now_ms(void) {
+static long long now_ms() {
   FILETIME time;
   GetSystemTimePreciseAsFileTime(&time);
   return (((long long)time.dwHighDateTime << 32) + time.dwLowDateTime) / 10000 - 11644473600000LL;
@@ -62,16 +62,16 @@ static void WINAPI on_control(DWORD order) {
 }
 
 static HANDLE create(const char *path) {
-  return CreateFileA(path, GENERIC_WRITE, FILE_SHARE_READ | FILE_SHARE_WRITE, NULL, CREATE_ALWAYS, 0, NULL);
+  return CreateFileA(path, GENERIC_WRITE, FILE_SHARE_READ | FILE_SHARE_WRITE, nullptr, CREATE_ALWAYS, 0, nullptr);
 }
 
 static BOOL put(HANDLE file, const char *bytes, DWORD count) {
   DWORD written;
-  return WriteFile(file, bytes, count, &written, NULL);
+  return WriteFile(file, bytes, count, &written, nullptr);
 }
 
 /* Both servers see this file, as they would on a mirror disk. */
-static const char *dirty_path(void) {
+static const char *dirty_path() {
   static char path[MAX_PATH];
   snprintf(path, sizeof path, "C:\\host\\%s.dirty", group);
   return path;
@@ -80,7 +80,7 @@ static const char *dirty_path(void) {
 static HANDLE presence(BOOL creates) {
   char name[128];
   snprintf(name, sizeof name, "Global\\shape-%s-%s", group, role);
-  return creates ? CreateEventA(NULL, TRUE, FALSE, name) : OpenEventA(SYNCHRONIZE, FALSE, name);
+  return creates ? CreateEventA(nullptr, TRUE, FALSE, name) : OpenEventA(SYNCHRONIZE, FALSE, name);
 }
 
 static void answer(SOCKET client) {
@@ -108,7 +108,7 @@ static DWORD WINAPI serve(void *unused) {
   while (bind(listener, (struct sockaddr *)&address, sizeof address) != 0) Sleep(TICK_MS);
   listen(listener, SOMAXCONN);
   while (!is_hung) {
-    SOCKET client = accept(listener, NULL, NULL);
+    SOCKET client = accept(listener, nullptr, nullptr);
     answer(client);
     closesocket(client);
   }
@@ -116,7 +116,7 @@ static DWORD WINAPI serve(void *unused) {
 }
 
 /* Writes 2 MB a second. */
-static void replay(void) {
+static void replay() {
   static char block[100000];
   char path[MAX_PATH];
   snprintf(path, sizeof path, "C:\\shape\\%s.wal", group);
@@ -138,7 +138,7 @@ static void record(long long at_ms, const char *phase, int lost_lines) {
   put(acts, text, sprintf(text, "%s %s %s %s %lld %s %d\n", group, role, server, run, at_ms, phase, lost_lines));
 }
 
-static void work(void) {
+static void work() {
   FILE *name = fopen("C:\\shape\\server", "r");
   if (!name || fscanf(name, "%15s", server) != 1) ExitProcess(2);
   fclose(name);
@@ -152,7 +152,7 @@ static void work(void) {
     record(acted_ms = at_ms, is_stopping ? "stopping" : "working", lost_lines);
     if (!is_open && at_ms >= began_ms + start_ms) {
       is_open = TRUE;
-      if (port) CreateThread(NULL, 0, serve, NULL, 0, NULL);
+      if (port) CreateThread(nullptr, 0, serve, nullptr, 0, nullptr);
       report(SERVICE_RUNNING);
     }
     if (is_replaying && at_ms < began_ms + replay_ms) replay();
@@ -176,10 +176,10 @@ static void WINAPI service_main(DWORD count, char **words) {
 
 static int administer(const char *verb, const char *name) {
   BOOL starts = strcmp(verb, "start") == 0;
-  SC_HANDLE manager = OpenSCManagerA(NULL, NULL, SC_MANAGER_CONNECT);
+  SC_HANDLE manager = OpenSCManagerA(nullptr, nullptr, SC_MANAGER_CONNECT);
   SC_HANDLE it = OpenServiceA(manager, name, SERVICE_START | SERVICE_STOP | SERVICE_QUERY_STATUS);
   SERVICE_STATUS status = {0};
-  if (!(starts ? StartServiceA(it, 0, NULL) : ControlService(it, SERVICE_CONTROL_STOP, &status))) {
+  if (!(starts ? StartServiceA(it, 0, nullptr) : ControlService(it, SERVICE_CONTROL_STOP, &status))) {
     DWORD error = GetLastError();
     const char *why = error == ERROR_SERVICE_ALREADY_RUNNING ? ", it has already been started" : "";
     printf("%s %s: error %lu%s\n", verb, name, error, why);

@@ -15,7 +15,11 @@ export async function compiled(name: string): Promise<string> {
   const hash = createHash("sha256").update(source).digest("hex").slice(0, 16);
   return await builtOnce(`${name}-${hash}.exe`, async (directory) => {
     const path = join(directory, `${name}.exe`);
-    await run(inRoot(root, [directory], [CC, "-s", "-o", path, "-x", "c", "-", "-lws2_32"]), source, BUILD_MS);
+    await run(
+      inRoot(root, [directory], [CC, "-std=gnu23", "-s", "-o", path, "-x", "c", "-", "-lws2_32"]),
+      source,
+      BUILD_MS,
+    );
     return path;
   });
 }

@@ -23,7 +23,7 @@ static void WINAPI on_control(DWORD order) {
   if (order != SERVICE_CONTROL_STOP) return;
   if (busy) Sleep(3000);
   report(deaf || slow ? SERVICE_STOP_PENDING : SERVICE_STOPPED);
-  if (slow) CreateThread(NULL, 0, stop_slowly, NULL, 0, NULL);
+  if (slow) CreateThread(nullptr, 0, stop_slowly, nullptr, 0, nullptr);
 }
 
 static void WINAPI serve(DWORD count, wchar_t **words) {
@@ -41,16 +41,16 @@ static PROCESS_INFORMATION start(wchar_t *line, DWORD flags, BOOL heard) {
     startup.hStdOutput = startup.hStdError = GetStdHandle(STD_ERROR_HANDLE);
   }
   PROCESS_INFORMATION made;
-  if (!CreateProcessW(NULL, line, NULL, NULL, heard, flags, NULL, NULL, &startup, &made)) exit(1);
+  if (!CreateProcessW(nullptr, line, nullptr, nullptr, heard, flags, nullptr, nullptr, &startup, &made)) exit(1);
   return made;
 }
 
 /* Starts this program again, without a console, and without any handle or variable of its parent. */
 static void start_daemon(wchar_t *verb, wchar_t *argument) {
   wchar_t self[MAX_PATH], line[1024];
-  GetModuleFileNameW(NULL, self, MAX_PATH);
+  GetModuleFileNameW(nullptr, self, MAX_PATH);
   swprintf(line, 1024, L"\"%ls\" %ls \"%ls\"", self, verb, argument);
-  SetEnvironmentVariableW(L"BATON_MARK", NULL);
+  SetEnvironmentVariableW(L"BATON_MARK", nullptr);
   start(line, DETACHED_PROCESS, FALSE);
 }
 
@@ -79,7 +79,7 @@ static int signal_app(int signal) {
 
 /* The service of the demo, with the arguments of its app.sh. */
 static int app(wchar_t *verb, wchar_t *folder) {
-  CreateDirectoryW(folder, NULL);
+  CreateDirectoryW(folder, nullptr);
   SetCurrentDirectoryW(folder);
   if (wcscmp(verb, L"stop") == 0) {
     signal_app(9);
@@ -117,14 +117,14 @@ int wmain(int count, wchar_t **words) {
   /* Prints each further word on a line, in the code page that the first one names. */
   for (int at = 3; IS("print") && at < count; at++) {
     char text[4096];
-    WideCharToMultiByte(_wtoi(words[2]), 0, words[at], -1, text, sizeof text, NULL, NULL);
+    WideCharToMultiByte(_wtoi(words[2]), 0, words[at], -1, text, sizeof text, nullptr, nullptr);
     puts(text);
   }
   if (IS("copy")) for (int byte; (byte = getchar()) != EOF;) putchar(byte);
   /* Reads files for some milliseconds as a virus scanner does: nobody may write, rename or remove them. */
   if (IS("hold")) {
     for (int at = 3; at < count; at++) {
-      while (CreateFileW(words[at], GENERIC_READ, FILE_SHARE_READ, NULL, OPEN_EXISTING, 0, NULL) == INVALID_HANDLE_VALUE) Sleep(1);
+      while (CreateFileW(words[at], GENERIC_READ, FILE_SHARE_READ, nullptr, OPEN_EXISTING, 0, nullptr) == INVALID_HANDLE_VALUE) Sleep(1);
     }
     puts("held");
     fflush(stdout);
@@ -140,12 +140,12 @@ int wmain(int count, wchar_t **words) {
     void *routine = GetProcAddress(GetModuleHandleA("kernelbase"), "CtrlRoutine");
     for (DWORD at = 0; at < found; at++) {
       if (pids[at] == GetCurrentProcessId()) continue;
-      CreateRemoteThread(OpenProcess(PROCESS_ALL_ACCESS, FALSE, pids[at]), NULL, 0, routine, (void *)_wtoi64(words[3]), 0, NULL);
+      CreateRemoteThread(OpenProcess(PROCESS_ALL_ACCESS, FALSE, pids[at]), nullptr, 0, routine, (void *)_wtoi64(words[3]), 0, nullptr);
     }
   }
   /* Runs a command line in a console of its own, and in a job that ends with this process, as service wrappers do. */
   if (IS("wrap")) {
-    HANDLE job = CreateJobObjectW(NULL, NULL);
+    HANDLE job = CreateJobObjectW(nullptr, nullptr);
     JOBOBJECT_EXTENDED_LIMIT_INFORMATION limits = {0};
     limits.BasicLimitInformation.LimitFlags = JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE | JOB_OBJECT_LIMIT_BREAKAWAY_OK;
     SetInformationJobObject(job, JobObjectExtendedLimitInformation, &limits, sizeof limits);

@@ -31,7 +31,7 @@ export async function boot({ privateFiles = false } = {}): Promise<void> {
   const copy = `cp -as "$0" "$1" && cd "$0" && cp -a --remove-destination *.reg .update-timestamp dosdevices "$1"`;
   await run(["sh", "-c", copy, PREFIX, WINE_ENV.WINEPREFIX], undefined, SLOW_MS);
   const source = fileURLToPath(new URL("./tool.c", import.meta.url));
-  await run([CC, "-municode", "-o", `${DRIVE}/windows/system32/tool.exe`, source], undefined, SLOW_MS);
+  await run([CC, "-std=gnu23", "-municode", "-o", `${DRIVE}/windows/system32/tool.exe`, source], undefined, SLOW_MS);
   await startWine();
   // After a crash of Wine's server its programs would wait for ever. Killing this process ends everything in the root.
   const watch = `until grep -q 'wineserver crashed' ${WORK}/services.log; do sleep 2; done; echo "$0"; kill -9 $PPID`;
