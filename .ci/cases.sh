@@ -100,7 +100,7 @@ area_of() {
   case $1 in
     README.md) echo readme ;;
     docs/*) echo docs ;;
-    *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | dist/.gitkeep | bench/*) echo none ;;
+    *.md | LICENSE | .editorconfig | .python-version | .git@(attributes|ignore) | dist/.gitkeep | bench/*) echo none ;;
     examples/recipes/*) echo recipes ;;
     examples/*) echo examples ;;
     packaging/* | package.json | .github/* | .ci/@(release|windows) | core/features/@(install|selftest)/*) echo packaging ;;

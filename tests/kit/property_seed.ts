@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const seed = Deno.env.get("BATON_TEST_SEED");
 if (seed) {

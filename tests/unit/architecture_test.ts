@@ -50,6 +50,11 @@ Deno.test("architecture: every file follows the rules", async () => {
   assert.deepEqual(broken, [], broken.join("\n"));
 });
 
+Deno.test("architecture: every property test is awaited, so that its failure belongs to its test", async () => {
+  const floating = [...await allTexts()].filter(([, text]) => /(?<!await )\bfc\.assert\(/.test(text));
+  assert.deepEqual(floating.map(([path]) => path), []);
+});
+
 Deno.test("architecture: every dependency has a documented reason, one exact version, and a user", async () => {
   const { imports } = JSON.parse(await Deno.readTextFile(join(ROOT, "deno.json"))) as {
     imports: Record<string, string>;

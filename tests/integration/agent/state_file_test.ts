@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
@@ -62,7 +62,7 @@ Deno.test("if the two files differ, the later state is used", () =>
 
 Deno.test("a state is written to the file that does not have the latest, so an interrupted write loses nothing", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.double({ min: 0, max: 0.999, noNaN: true }), (part) =>
+    fc.property(fc.double({ min: 0, max: 0.999, noNaN: true }), (part) =>
       inDirectory(async (dir) => {
         const { latest, before } = await saveUneven(dir);
         const bytes = await Deno.readFile(latest);
@@ -82,7 +82,7 @@ Deno.test("a state is written to the file that does not have the latest, so an i
 
 Deno.test("a changed byte anywhere in either file is never mistaken for the saved state", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...FILES),
       fc.nat(),
       fc.integer({ min: 1, max: 255 }),

@@ -79,7 +79,7 @@ async function on(
   }
 }
 
-timerTest("a record is one line of JSON and survives a round trip", () => {
+timerTest("a record is one line of JSON and survives a round trip", async () => {
   assert.equal(recordText(RECORD), TEXT);
   const name = fc.string({ minLength: 1, maxLength: 40 });
   const record = fc.record({
@@ -91,7 +91,7 @@ timerTest("a record is one line of JSON and survives a round trip", () => {
     writer: name,
     write: fc.integer({ min: 0, max: MAX_COUNT }),
   }, { noNullPrototype: true });
-  fc.assert(fc.property(record, (one) => {
+  await fc.assert(fc.property(record, (one) => {
     const text = recordText(one);
     assert.ok(!text.includes("\n"));
     assert.deepEqual(readRecord(text), { record: one });

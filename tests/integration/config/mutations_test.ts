@@ -2,7 +2,7 @@
  * Mutates valid configurations at random. Each result either loads, or fails with problems that have a position in it.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
 import { ConfigError } from "../../../core/config/problem.ts";
 import "../../kit/property_seed.ts";
@@ -73,7 +73,7 @@ Deno.test("config: a changed example throws nothing but a ConfigError", async ()
   const texts = new Map(await Promise.all(EXAMPLES.map(async (name) => [name, await readExample(name)] as const)));
   const outcomes = { loaded: 0, refused: 0 };
   await fc.assert(
-    fc.asyncProperty(fc.array(mutation, { minLength: 1, maxLength: 3 }), async (mutations) => {
+    fc.property(fc.array(mutation, { minLength: 1, maxLength: 3 }), async (mutations) => {
       const tree = parse(texts.get(mutations[0]?.file ?? "vip.yaml") ?? "");
       for (const { where, what } of mutations) {
         const all = spots(tree);
@@ -107,7 +107,7 @@ Deno.test("config: a damaged text throws nothing but a ConfigError", async () =>
     insert: fc.string({ maxLength: 6, unit: "binary" }),
   });
   await fc.assert(
-    fc.asyncProperty(cut, async ({ at, length, insert }) => {
+    fc.property(cut, async ({ at, length, insert }) => {
       await load(text.slice(0, at) + insert + text.slice(at + length));
     }),
     { numRuns: 150 },
@@ -116,7 +116,7 @@ Deno.test("config: a damaged text throws nothing but a ConfigError", async () =>
 
 Deno.test("config: text that is no configuration throws nothing but a ConfigError", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.string({ maxLength: 200, unit: "binary" }), async (text) => {
+    fc.property(fc.string({ maxLength: 200, unit: "binary" }), async (text) => {
       assert.equal(await load(text), "refused");
     }),
     { numRuns: 150 },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Fault } from "../../../core/base/fault.ts";
 import { fileState, memoryState } from "../../../core/plugin/state.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
@@ -139,7 +139,7 @@ Deno.test("files: an existing file, a missing one, and one that is not a regular
 Deno.test("state: JSON values survive a round trip, in memory and on disk", () =>
   inDirectory(async (directory) => {
     await fc.assert(
-      fc.asyncProperty(fc.jsonValue({ maxDepth: 3 }), async (value) => {
+      fc.property(fc.jsonValue({ maxDepth: 3 }), async (value) => {
         const wanted = JSON.parse(JSON.stringify(value));
         for (const state of [memoryState(), fileState(directory, "m.1")]) {
           await state.set(wanted);

@@ -196,7 +196,7 @@ Deno.test("later faults are timed from the beginning, and the same scenario give
   assert.notDeepEqual(outcome.trace, simulateScenario({ ...question, seed: 2 }).trace);
 });
 
-Deno.test("with strong votes and no stalls there is never split brain, whatever happens", () => {
+Deno.test("with strong votes and no stalls there is never split brain, whatever happens", async () => {
   const server = fc.constantFrom("server1", "server2");
   const fault: fc.Arbitrary<Fault> = fc.oneof(
     server.map((name): Fault => ({ kind: "kill", server: name })),
@@ -214,7 +214,7 @@ Deno.test("with strong votes and no stalls there is never split brain, whatever 
   );
   const kind = fc.constantFrom<Kind>("two", "two-and-witness", "two-and-fence", "three", "four-and-witness");
   const times = { ...DEFAULT_TIMES, fenceMs: 6_000 };
-  fc.assert(
+  await fc.assert(
     fc.property(
       kind,
       fc.array(fc.record({ atMs: fc.integer({ min: 0, max: 12_000 }), fault }), { minLength: 1, maxLength: 4 }),

@@ -1,6 +1,6 @@
 /** Tests the agent's clock, which compares the monotonic time with the uptime to detect that the machine has slept. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SystemClock } from "../../../core/agent/clock.ts";
 
 /** Returns the manually advanced clocks of a fake machine. The uptime has a resolution of `stepMs`. */
@@ -45,9 +45,9 @@ Deno.test("a sleep shorter than the tolerated stall of the fast timing is detect
   assert.ok(clock.suspendedMs() > 250);
 });
 
-Deno.test("rounding is never mistaken for a sleep, however long the clock runs", () => {
+Deno.test("rounding is never mistaken for a sleep, however long the clock runs", async () => {
   for (const [stepMs, noiseMs] of [[10, 100], [1_000, 2_500]] as const) {
-    fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 3_000 }), { maxLength: 200 }), (pieces) => {
+    await fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 3_000 }), { maxLength: 200 }), (pieces) => {
       const { clock, runs } = machine(stepMs, noiseMs);
       for (const ms of pieces) {
         runs(ms);
@@ -148,8 +148,8 @@ Deno.test("a monotonic clock that jumps ahead only makes leases expire", () => {
   assert.equal(clock.suspendedMs(), 0);
 });
 
-Deno.test("whatever its source does, the clock never goes back, and no jump back goes unnoticed", () => {
-  fc.assert(fc.property(fc.array(fc.integer({ min: -5_000, max: 5_000 }), { maxLength: 100 }), (steps) => {
+Deno.test("whatever its source does, the clock never goes back, and no jump back goes unnoticed", async () => {
+  await fc.assert(fc.property(fc.array(fc.integer({ min: -5_000, max: 5_000 }), { maxLength: 100 }), (steps) => {
     let monotonicMs = 0;
     const clock = new SystemClock(() => monotonicMs, { nowMs: () => NaN, noiseMs: 100 });
     let latestMs = clock.nowMs();

@@ -2,7 +2,7 @@
  * Tests how the answers of several tie-breakers combine into one vote, with `tieBreaker: any` and `tieBreaker: all`.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CombinedAnswer, type CombinedResult, type TieBreakerAnswer } from "../../../core/agent/votes/tie_breakers.ts";
 
 const answer = (name: string, startedMs: number, reached = true, tookMs = 1): TieBreakerAnswer => ({
@@ -72,10 +72,10 @@ const history = fc.array(
   { maxLength: 40 },
 );
 
-Deno.test("all: no tie-breaker has been unreachable since the time from which a result dates", () => {
+Deno.test("all: no tie-breaker has been unreachable since the time from which a result dates", async () => {
   const tieBreakers = ["a", "b", "c"];
   let reachedCount = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(history, (steps) => {
       let nowMs = 0;
       const answers: TieBreakerAnswer[] = [];

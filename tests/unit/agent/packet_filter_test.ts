@@ -1,6 +1,6 @@
 /** Tests the filter that drops forged and replayed packets on the interconnect. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type AcceptedPacket,
   HEADER_BYTES,
@@ -38,7 +38,7 @@ Deno.test("packet filter: a wrapped packet is accepted with its sender and body,
   assert.deepEqual([from, Uint8Array.from(body)], ["server2", BODY]);
 });
 
-Deno.test("packet filter: random bytes, a changed header, and a wrong key, cluster or receiver are rejected", () => {
+Deno.test("packet filter: random bytes, a changed header, and a wrong key, cluster or receiver are rejected", async () => {
   const at = filterOf("server1");
   const packet = filterOf("server2").wrap("server1", BODY);
   for (let bit = 0; bit < HEADER_BYTES * 8; bit++) {
@@ -46,7 +46,7 @@ Deno.test("packet filter: random bytes, a changed header, and a wrong key, clust
     changed[bit >> 3]! ^= 1 << (bit & 7);
     assert.equal(typeof at.check(changed, 0, 0), "string", `bit ${bit}`);
   }
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof at.check(bytes, 0, 0) === "string"));
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof at.check(bytes, 0, 0) === "string"));
   for (let length = 0; length <= HEADER_BYTES; length++) {
     assert.equal(at.check(packet.subarray(0, length), 0, 0), "shape");
   }

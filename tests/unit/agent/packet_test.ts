@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { Buffer } from "node:buffer";
 import { deflateSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeState, MAX_STATE_BYTES, StateReader } from "../../../core/agent/interconnect/heartbeat_state.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import { MAX_REASON_LENGTH } from "../../../core/agent/schemas.ts";
@@ -45,16 +45,16 @@ Deno.test("a packet that was truncated anywhere is refused", () => {
   }
 });
 
-Deno.test("a packet in which any bits changed is refused", () => {
-  fc.assert(fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, change) => {
+Deno.test("a packet in which any bits changed is refused", async () => {
+  await fc.assert(fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, change) => {
     const bytes = packet();
     bytes[at % bytes.length]! ^= change;
     assert.equal(typeof unpack(KEY, "c", "server2", bytes), "string");
   }));
 });
 
-Deno.test("random bytes are refused", () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+Deno.test("random bytes are refused", async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
     assert.equal(typeof unpack(KEY, "c", "server2", bytes), "string");
     assert.equal(typeof unpack(KEY, "c", "server2", Buffer.concat([Buffer.from("BTN1"), bytes])), "string");
   }));
@@ -129,12 +129,12 @@ Deno.test("a digest resolves to the cached heartbeat state, and to no other", ()
   assert.equal(later.groups, first.groups);
 });
 
-Deno.test("a long heartbeat is deflated, the same way each time, and arrives as it was sent", () => {
+Deno.test("a long heartbeat is deflated, the same way each time, and arrives as it was sent", async () => {
   const long = pack(KEY, "c", "server2", LONG);
   assert.ok(long.length < JSON.stringify(LONG).length / 2, `${long.length} bytes`);
   assert.deepEqual(pack(KEY, "c", "server2", LONG), long);
   assert.deepEqual(unpack(KEY, "c", "server2", long), LONG);
-  fc.assert(fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, change) => {
+  await fc.assert(fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (at, change) => {
     const bytes = Buffer.from(long);
     bytes[at % bytes.length]! ^= change;
     assert.equal(typeof unpack(KEY, "c", "server2", bytes), "string");

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MAC_BYTES, MAX_MAC_INPUT_BYTES, ShortHmac } from "../../../core/agent/interconnect/packet_filter.ts";
 
 const expected = (key: Uint8Array, message: Uint8Array) =>
   Uint8Array.from(createHmac("sha256", key).update(message).digest().subarray(0, MAC_BYTES));
 
-Deno.test("a seal is the first half of the HMAC-SHA-256 that the runtime computes, for any key and message", () => {
-  fc.assert(
+Deno.test("a seal is the first half of the HMAC-SHA-256 that the runtime computes, for any key and message", async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 200 }),
       fc.uint8Array({ maxLength: MAX_MAC_INPUT_BYTES }),

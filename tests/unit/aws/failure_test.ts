@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import assert from "node:assert/strict";
 import { awsFault } from "../../../core/aws/aws_fault.ts";
 import { DeadlineExceeded } from "../../../core/aws/aws_call.ts";
@@ -93,18 +93,18 @@ Deno.test("a fault passes through, and an encoded authorization message is left 
   );
 });
 
-Deno.test("property: whatever is thrown becomes a Fault of bounded length, and only known kinds are certain", () => {
-  fc.assert(fc.property(fc.anything(), (thrown) => {
+Deno.test("property: whatever is thrown becomes a Fault of bounded length, and only known kinds are certain", async () => {
+  await fc.assert(fc.property(fc.anything(), (thrown) => {
     const fault = awsFault(thrown, call);
     assert(fault instanceof Fault);
     assert(fault.message.length < 1_000);
     assert([5, 6].includes(fault.code));
   }));
   const strange = ["name", "Code", "code", "message", "RequestID", "cause", "errors", "$metadata"];
-  fc.assert(fc.property(fc.dictionary(fc.constantFrom(...strange), fc.anything()), (thrown) => {
+  await fc.assert(fc.property(fc.dictionary(fc.constantFrom(...strange), fc.anything()), (thrown) => {
     assert(awsFault(thrown, call).message.length < 1_000);
   }));
-  fc.assert(fc.property(fc.string(), fc.integer({ min: 500, max: 599 }), (message, status) => {
+  await fc.assert(fc.property(fc.string(), fc.integer({ min: 500, max: 599 }), (message, status) => {
     assert.equal(awsFault(sdkError("Whatever", status, message), call).uncertain, true);
   }));
 });

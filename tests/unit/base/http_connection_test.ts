@@ -50,7 +50,7 @@ Deno.test("http connection: requests are read one after the other, however their
   });
   const sizes = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(fc.array(request, { minLength: 1, maxLength: 4 }), sizes, async (requests, sizes) => {
+    fc.property(fc.array(request, { minLength: 1, maxLength: 4 }), sizes, async (requests, sizes) => {
       const sent = requests.map(({ body, chunks }, at) =>
         `POST /${at} HTTP/1.1\r\nX-At:  ${at} \r\n${framed(body, chunks)}`
       );

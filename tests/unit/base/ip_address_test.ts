@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { canonicalIp, cidrContains, hostBlock, unusable } from "../../../core/base/ip_address.ts";
 
 Deno.test("canonicalIp: each address has one spelling, and an invalid one has none", () => {
@@ -31,9 +31,9 @@ for (const [cidr, ip, expected] of contained) {
     assert.equal(cidrContains(cidr, ip), expected));
 }
 
-Deno.test("an address is in its own block, in the /0 block, and in the block of each of its prefixes", () => {
+Deno.test("an address is in its own block, in the /0 block, and in the block of each of its prefixes", async () => {
   const arbitrary = fc.oneof(fc.ipV4(), fc.ipV6().filter((ip) => !ip.includes("."))).map((ip) => canonicalIp(ip) ?? "");
-  fc.assert(fc.property(arbitrary, fc.integer({ min: 0, max: 32 }), (ip, prefix) => {
+  await fc.assert(fc.property(arbitrary, fc.integer({ min: 0, max: 32 }), (ip, prefix) => {
     assert.ok(cidrContains(hostBlock(ip), ip));
     assert.ok(cidrContains(`${ip}/${prefix}`, ip));
     assert.equal(canonicalIp(ip), ip);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { editDistance, nearest } from "../../../core/base/nearest.ts";
 
 const TYPES = ["aws-vip", "aws-eip", "aws-az", "script", "service", "tcp", "ip"];
@@ -19,9 +19,9 @@ for (
   Deno.test(`nearest: ${JSON.stringify(written)} means ${meant}`, () => assert.equal(nearest(written, TYPES), meant));
 }
 
-Deno.test("editDistance is a distance: zero for equals, symmetric, at most the longer length", () => {
+Deno.test("editDistance is a distance: zero for equals, symmetric, at most the longer length", async () => {
   const word = fc.string({ maxLength: 12 });
-  fc.assert(fc.property(word, word, (a, b) => {
+  await fc.assert(fc.property(word, word, (a, b) => {
     const distance = editDistance(a, b);
     assert.equal(distance, editDistance(b, a));
     assert.equal(distance === 0, a === b);

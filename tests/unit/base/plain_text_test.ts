@@ -7,13 +7,13 @@ import { RAW } from "./raw_text.ts";
 
 const HOSTILE_TEXT = "\x1b[2J\x1b]0;owned\x07a\rb\nc\x9b31m\u202ed";
 
-Deno.test("plain text: terminal control sequences are removed, and readable text stays", () => {
+Deno.test("plain text: terminal control sequences are removed, and readable text stays", async () => {
   assert.equal(plainText(HOSTILE_TEXT), " [2J ]0;owned a b c 31m d");
   assert.equal(plainText("größer 東京 🙂"), "größer 東京 🙂");
   assert.equal(plainText("abcdef", 3), "abc");
   assert.equal(plainText("ab🙂", 3), "ab ");
   assert.equal(plainLines("a\x1b\r\nb"), "a \nb");
-  fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => !RAW.test(plainText(text))));
+  await fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => !RAW.test(plainText(text))));
 });
 
 Deno.test("plain text: a value keeps its structure, whatever it contains", () => {

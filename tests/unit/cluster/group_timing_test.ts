@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkTiming, groupTiming, TIMING_PRESETS, timingFor } from "../../../core/cluster/timing.ts";
 
-Deno.test("the timing of every group satisfies both inequalities, and its detection time grows by its stop time plus at most 1 %", () => {
+Deno.test("the timing of every group satisfies both inequalities, and its detection time grows by its stop time plus at most 1 %", async () => {
   const whole = (min: number, max: number) => fc.integer({ min, max });
   const maybe = <T>(of: fc.Arbitrary<T>) => fc.option(of, { nil: undefined });
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     whole(500, 300_000),
     maybe(whole(680, 50_000)),
     maybe(whole(100, 290_000)),

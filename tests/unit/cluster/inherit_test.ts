@@ -3,7 +3,7 @@
  * to its holder, the server that the voter last voted for.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isPromisedTo, mergeTransferredRecord, type VoteRecord } from "../../../core/cluster/votes/vote_record.ts";
 
 const server = fc.constantFrom("server1", "server2", "server3");
@@ -28,11 +28,11 @@ function overtaken(voteRecord: VoteRecord, other: VoteRecord): boolean {
     (other.epoch === voteRecord.epoch && other.holder !== voteRecord.holder));
 }
 
-function inherited(
+async function inherited(
   property: (mine: VoteRecord, theirs: VoteRecord, bound: boolean, result: VoteRecord | null) => void,
   weak: boolean = false,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(voteRecord, voteRecord, fc.boolean(), (mine, theirs, bound) => {
       fc.pre(possible(mine, theirs));
       property(mine, theirs, bound, mergeTransferredRecord(mine, theirs, bound, weak));
@@ -41,28 +41,28 @@ function inherited(
   );
 }
 
-Deno.test("inheriting a vote never lowers an epoch", () => {
-  inherited((mine, _theirs, _bound, result) => assert.ok(result === null || result.epoch >= mine.epoch));
+Deno.test("inheriting a vote never lowers an epoch", async () => {
+  await inherited((mine, _theirs, _bound, result) => assert.ok(result === null || result.epoch >= mine.epoch));
 });
 
-Deno.test("inheriting a vote keeps that vote's promise: the voter still waits for its holder", () => {
-  inherited((mine, theirs, _bound, result) => {
+Deno.test("inheriting a vote keeps that vote's promise: the voter still waits for its holder", async () => {
+  await inherited((mine, theirs, _bound, result) => {
     if (result === null || theirs.released || overtaken(theirs, mine)) return;
     assert.equal(result.holder, theirs.holder);
     assert.equal(result.released, theirs.epoch === mine.epoch && theirs.holder === mine.holder && mine.released);
   });
 });
 
-Deno.test("inheriting a vote keeps the voter's own promise", () => {
-  inherited((mine, theirs, bound, result) => {
+Deno.test("inheriting a vote keeps the voter's own promise", async () => {
+  await inherited((mine, theirs, bound, result) => {
     if (result === null || !bound || mine.released || overtaken(mine, theirs)) return;
     assert.equal(result.holder, mine.holder);
     assert.equal(result.released, theirs.epoch === mine.epoch && theirs.holder === mine.holder && theirs.released);
   });
 });
 
-Deno.test("after inheriting a vote, the voter confirms no server that one of the two votes did not confirm", () => {
-  inherited((mine, theirs, _bound, result) => {
+Deno.test("after inheriting a vote, the voter confirms no server that one of the two votes did not confirm", async () => {
+  await inherited((mine, theirs, _bound, result) => {
     if (result === null || result.holder === null || !isPromisedTo(result, result.holder, result.epoch)) return;
     const before = [mine, theirs].some((r) => r.holder === result.holder && r.epoch === result.epoch);
     // Otherwise the record only blocks other servers: a holder can't be confirmed for an epoch that it has not claimed.
@@ -70,8 +70,8 @@ Deno.test("after inheriting a vote, the voter confirms no server that one of the
   });
 });
 
-Deno.test("with weak votes, a later epoch ends no promise: the voter waits for both holders, or does not inherit the vote", () => {
-  inherited((mine, theirs, bound, result) => {
+Deno.test("with weak votes, a later epoch ends no promise: the voter waits for both holders, or does not inherit the vote", async () => {
+  await inherited((mine, theirs, bound, result) => {
     if (result === null) return;
     for (const [kept, other] of bound ? [[mine, theirs], [theirs, mine]] as const : [[theirs, mine]] as const) {
       if (kept.released || (other.epoch === kept.epoch && other.holder === kept.holder)) continue;

@@ -1,6 +1,6 @@
 /** Tests the precedence between intents, the operators' latest requests for where and whether a group should run. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Intent, overrules } from "../../../core/cluster/protocol/message.ts";
 
 const intent: fc.Arbitrary<Intent> = fc.record({
@@ -13,14 +13,14 @@ const intent: fc.Arbitrary<Intent> = fc.record({
 const same = (a: Intent, b: Intent) =>
   a.version === b.version && a.run === b.run && (a.to ?? "") === (b.to ?? "") && a.by === b.by;
 
-Deno.test("of two different intents, exactly one overrules the other, on every server", () => {
-  fc.assert(fc.property(intent, intent, (a, b) => {
+Deno.test("of two different intents, exactly one overrules the other, on every server", async () => {
+  await fc.assert(fc.property(intent, intent, (a, b) => {
     assert.equal(Number(overrules(a, b)) + Number(overrules(b, a)), same(a, b) ? 0 : 1);
   }));
 });
 
-Deno.test("the precedence of intents has no cycle", () => {
-  fc.assert(fc.property(intent, intent, intent, (a, b, c) => {
+Deno.test("the precedence of intents has no cycle", async () => {
+  await fc.assert(fc.property(intent, intent, intent, (a, b, c) => {
     if (overrules(a, b) && overrules(b, c)) assert.ok(overrules(a, c));
   }));
 });

@@ -1,6 +1,6 @@
 /** Tests that forged or out-of-range numbers in heartbeats can't break the engine's safety or liveness. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
@@ -52,8 +52,8 @@ function heartbeatOf(from: Engine, nowMs: number): Heartbeat {
   return heartbeat;
 }
 
-Deno.test("an acknowledgement of a heartbeat that was not sent yet grants no lease, and does not make its sender reachable", () => {
-  fc.assert(fc.property(
+Deno.test("an acknowledgement of a heartbeat that was not sent yet grants no lease, and does not make its sender reachable", async () => {
+  await fc.assert(fc.property(
     fc.oneof(
       fc.constantFrom(1e15, Number.MAX_VALUE, Infinity, NaN, 2 ** 53),
       fc.double({ min: 0.001, max: 1e300, noNaN: true }).map((later) => 20 * intervalMs + later),

@@ -1,6 +1,6 @@
 /** Tests that pins, the voters' records of frozen groups, do not depend on the order in which servers receive them. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type GroupPins, isInForce, mergePins } from "../../../core/cluster/freeze/pin.ts";
 
 const pin = fc.record({ number: fc.integer({ min: 1, max: 6 }), boot: fc.constantFrom("boot") }, {
@@ -12,8 +12,8 @@ const pins = fc.dictionary(fc.constantFrom("server1", "server2", "server3"), pin
 }) as fc.Arbitrary<GroupPins>;
 const sorted = (of: GroupPins) => Object.entries(of).toSorted(([a], [b]) => a.localeCompare(b));
 
-Deno.test("pins: neither the order nor the number of times in which they are received matters", () => {
-  fc.assert(
+Deno.test("pins: neither the order nor the number of times in which they are received matters", async () => {
+  await fc.assert(
     fc.property(pins, pins, pins, (a, b, c) => {
       assert.deepEqual(sorted(mergePins(a, b)), sorted(mergePins(b, a)));
       assert.deepEqual(sorted(mergePins(mergePins(a, b), c)), sorted(mergePins(a, mergePins(b, c))));

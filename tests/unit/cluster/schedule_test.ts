@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Random } from "../../../core/simulation/random.ts";
 import { Schedule } from "../../../core/simulation/world.ts";
 
-Deno.test("a schedule returns items in order of time, and at equal times in order of insertion", () => {
-  fc.assert(fc.property(fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 200 }), (times) => {
+Deno.test("a schedule returns items in order of time, and at equal times in order of insertion", async () => {
+  await fc.assert(fc.property(fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 200 }), (times) => {
     const schedule = new Schedule();
     const order: number[] = [];
     times.forEach((ms, i) => schedule.at(ms, () => order.push(i)));
@@ -21,8 +21,8 @@ Deno.test("a schedule returns items in order of time, and at equal times in orde
   }));
 });
 
-Deno.test("items that are added while others are taken keep their order", () => {
-  fc.assert(fc.property(fc.array(fc.nat({ max: 50 }), { minLength: 1, maxLength: 60 }), (delays) => {
+Deno.test("items that are added while others are taken keep their order", async () => {
+  await fc.assert(fc.property(fc.array(fc.nat({ max: 50 }), { minLength: 1, maxLength: 60 }), (delays) => {
     const schedule = new Schedule();
     const seen: number[] = [];
     let nowMs = 0;
@@ -44,17 +44,19 @@ Deno.test("items that are added while others are taken keep their order", () => 
   }));
 });
 
-Deno.test("the same seed gives the same numbers, all of them in range", () => {
-  fc.assert(fc.property(fc.integer(), fc.integer({ min: -50, max: 50 }), fc.nat({ max: 100 }), (seed, from, width) => {
-    const [one, two] = [new Random(seed), new Random(seed)];
-    for (let i = 0; i < 50; i++) {
-      const value = one.between(from, from + width);
-      assert.equal(value, two.between(from, from + width));
-      assert.ok(value >= from && value <= from + width);
-      assert.ok([1, 2, 3].includes(one.pick([1, 2, 3])));
-      two.next();
-    }
-  }));
+Deno.test("the same seed gives the same numbers, all of them in range", async () => {
+  await fc.assert(
+    fc.property(fc.integer(), fc.integer({ min: -50, max: 50 }), fc.nat({ max: 100 }), (seed, from, width) => {
+      const [one, two] = [new Random(seed), new Random(seed)];
+      for (let i = 0; i < 50; i++) {
+        const value = one.between(from, from + width);
+        assert.equal(value, two.between(from, from + width));
+        assert.ok(value >= from && value <= from + width);
+        assert.ok([1, 2, 3].includes(one.pick([1, 2, 3])));
+        two.next();
+      }
+    }),
+  );
 });
 
 Deno.test("random numbers are spread evenly enough, and chance matches its probability", () => {

@@ -3,7 +3,7 @@
  * one wins, and how long a suspension lasts.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
 import { replaces, type StandingRequest } from "../../../core/cluster/protocol/standing.ts";
@@ -21,14 +21,14 @@ const request: fc.Arbitrary<StandingRequest> = fc.record({
 
 const key = ({ version, on, by, reason, force }: StandingRequest) => JSON.stringify([version, on, by, reason, force]);
 
-Deno.test("of two different standing requests, exactly one replaces the other", () => {
-  fc.assert(fc.property(request, request, (a, b) => {
+Deno.test("of two different standing requests, exactly one replaces the other", async () => {
+  await fc.assert(fc.property(request, request, (a, b) => {
     assert.equal(Number(replaces(a, b)) + Number(replaces(b, a)), key(a) === key(b) ? 0 : 1);
   }));
 });
 
-Deno.test("the precedence of standing requests has no cycle", () => {
-  fc.assert(fc.property(request, request, request, (a, b, c) => {
+Deno.test("the precedence of standing requests has no cycle", async () => {
+  await fc.assert(fc.property(request, request, request, (a, b, c) => {
     if (replaces(a, b) && replaces(b, c)) assert.ok(replaces(a, c));
   }));
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/self_fencing.ts";
 import {
   agentExitMs,
@@ -14,16 +14,16 @@ import { MAX_DETECTION_MS, MIN_DETECTION_MS, timingFor } from "../../../core/clu
 
 const stopTimes = fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }).map((ms) => timingFor(ms).stopMs);
 
-Deno.test("the steps of self-fencing never add up to more than its time", () => {
-  fc.assert(fc.property(fc.integer({ min: 0, max: 1_000_000 }), (budgetMs) => {
+Deno.test("the steps of self-fencing never add up to more than its time", async () => {
+  await fc.assert(fc.property(fc.integer({ min: 0, max: 1_000_000 }), (budgetMs) => {
     const { addressesMs, stopsMs, killMs, againMs, graceMs } = selfFencingBudget(budgetMs);
     const sum = addressesMs + stopsMs + killMs + againMs + graceMs;
     assert.ok(sum <= budgetMs && sum >= budgetMs - 5, `${sum} of ${budgetMs}`);
   }));
 });
 
-Deno.test("self-fencing and the action that follows its failure fit into the stop time together", () => {
-  fc.assert(fc.property(stopTimes, (stopMs) => {
+Deno.test("self-fencing and the action that follows its failure fit into the stop time together", async () => {
+  await fc.assert(fc.property(stopTimes, (stopMs) => {
     const budgetMs = Math.floor(stopMs * SELF_FENCING_SHARE);
     for (const action of ["shutdown", "reboot"] as const) {
       assert.ok(agentSelfFenceMs(budgetMs, action) + powerMs(stopMs) <= stopMs);
@@ -56,9 +56,9 @@ Deno.test("the steps at the fast timing match the documentation", () => {
   ]);
 });
 
-Deno.test("with a group's own timing, the dead man's switch ends by its deadline, and the last resort within the stop time", () => {
+Deno.test("with a group's own timing, the dead man's switch ends by its deadline, and the last resort within the stop time", async () => {
   const groups = fc.tuple(stopTimes, fc.integer({ min: 0, max: 600_000 }), fc.boolean());
-  fc.assert(fc.property(groups, ([restMs, stopTimeMs, killsFirst]) => {
+  await fc.assert(fc.property(groups, ([restMs, stopTimeMs, killsFirst]) => {
     const timing = { pauseMs: 100, stopMs: restMs + stopTimeMs, stopTimeMs, killsFirst };
     const budgetMs = Math.floor(restMs * SELF_FENCING_SHARE) + stopTimeMs;
     const parts = Object.values(selfFencingBudget(budgetMs, timing));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   checkTiming,
   MAX_DETECTION_MS,
@@ -16,17 +16,17 @@ Deno.test("every preset satisfies both inequalities, and relaxed has the numbers
   assert.equal(TIMING_PRESETS.relaxed.detectionMs, 30_000);
 });
 
-Deno.test("timingFor returns a safe timing for every allowed detection time", () => {
-  fc.assert(fc.property(fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }), (detectionMs) => {
+Deno.test("timingFor returns a safe timing for every allowed detection time", async () => {
+  await fc.assert(fc.property(fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }), (detectionMs) => {
     const timing = timingFor(detectionMs);
     assert.deepEqual(checkTiming(timing), [], JSON.stringify(timing));
     assert.equal(timing.detectionMs, detectionMs);
   }));
 });
 
-Deno.test("safeDetectionMs is the smallest detection time that is accepted", () => {
+Deno.test("safeDetectionMs is the smallest detection time that is accepted", async () => {
   const part = fc.integer({ min: 1, max: 60_000 });
-  fc.assert(fc.property(part, part, part, (leaseMs, pauseMs, stopMs) => {
+  await fc.assert(fc.property(part, part, part, (leaseMs, pauseMs, stopMs) => {
     const timing = { intervalMs: 1, leaseMs: leaseMs + 100, pauseMs, stopMs };
     const detectionMs = safeDetectionMs(timing);
     assert.deepEqual(checkTiming({ ...timing, detectionMs }), []);

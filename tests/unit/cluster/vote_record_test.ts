@@ -2,7 +2,7 @@
  * Tests `updateRecord`, which updates a voter's record of a group (holder, epoch, won, released) from another server's record.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   emptyVoteRecord,
   isPromisedTo,
@@ -18,8 +18,8 @@ const voteRecord: fc.Arbitrary<VoteRecord> = fc.record({
   released: fc.boolean(),
 });
 
-Deno.test("learn never lowers an epoch, and never takes a release back", () => {
-  fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
+Deno.test("learn never lowers an epoch, and never takes a release back", async () => {
+  await fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
     const learned = updateRecord(mine, theirs, sender);
     assert.ok(learned.epoch >= mine.epoch);
     if (learned.epoch === mine.epoch && learned.holder !== mine.holder) {
@@ -31,8 +31,8 @@ Deno.test("learn never lowers an epoch, and never takes a release back", () => {
   }));
 });
 
-Deno.test("learn accepts a later epoch only from its winner", () => {
-  fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
+Deno.test("learn accepts a later epoch only from its winner", async () => {
+  await fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
     const learned = updateRecord(mine, theirs, sender);
     if (learned.epoch > mine.epoch) {
       assert.equal(theirs.holder, sender);
@@ -51,11 +51,11 @@ Deno.test("if two servers claimed the same epoch, only a voter that has given it
   }
 });
 
-Deno.test("learn accepts a release of the same epoch from any server, and is idempotent", () => {
+Deno.test("learn accepts a release of the same epoch from any server, and is idempotent", async () => {
   const mine: VoteRecord = { epoch: 3, holder: "server1", won: true, released: false };
   const afterRelease = updateRecord(mine, { ...mine, released: true }, "server3");
   assert.ok(afterRelease.released);
-  fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
+  await fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
     const once = updateRecord(mine, theirs, sender);
     assert.deepEqual(updateRecord(once, theirs, sender), once);
   }));

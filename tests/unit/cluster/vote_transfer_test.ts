@@ -1,6 +1,6 @@
 /** Tests the transfer of a leaving server's vote to another server, with lost and reordered messages and restarts. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { type Parts, partsOf } from "../../../core/cluster/parts.ts";
@@ -180,8 +180,8 @@ class Mesh {
   }
 }
 
-Deno.test("no vote ever has two holders, whatever happens to the messages", () => {
-  fc.assert(
+Deno.test("no vote ever has two holders, whatever happens to the messages", async () => {
+  await fc.assert(
     fc.property(fc.array(act, { minLength: 20, maxLength: 120 }), (acts) => {
       const mesh = new Mesh();
       for (const action of acts) {
@@ -195,8 +195,8 @@ Deno.test("no vote ever has two holders, whatever happens to the messages", () =
   );
 });
 
-Deno.test("once all servers are back and reachable, each holds its own vote again", () => {
-  fc.assert(
+Deno.test("once all servers are back and reachable, each holds its own vote again", async () => {
+  await fc.assert(
     fc.property(fc.array(act, { minLength: 20, maxLength: 120 }), (acts) => {
       const mesh = new Mesh();
       for (const action of acts) mesh.perform(action);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { editedText, valuesIn } from "../../../core/config/edited_text.ts";
 
 Deno.test("setup: unchanged parts keep their comments, and a change to an alias leaves its anchor alone", () => {
@@ -14,12 +14,12 @@ Deno.test("setup: unchanged parts keep their comments, and a change to an alias 
   assert.deepEqual(valuesIn(editedText(text, { two: { port: 1 } })), { two: { port: 1 } });
 });
 
-Deno.test("setup: the edited text has exactly the values of the forms", () => {
+Deno.test("setup: the edited text has exactly the values of the forms", async () => {
   const key = fc.constantFrom("a", "b", "1", "true");
   const leaf = fc.oneof(fc.string(), fc.nat(), fc.boolean(), fc.array(fc.string(), { maxLength: 2 }));
   const map = <Value>(of: fc.Arbitrary<Value>) => fc.dictionary(key, of, { noNullPrototype: true });
   const values = map(fc.oneof(leaf, map(leaf)));
-  fc.assert(fc.property(values, values, (before, after) => {
+  await fc.assert(fc.property(values, values, (before, after) => {
     assert.deepEqual(valuesIn(editedText(editedText("", before), after)), after);
   }));
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   CLOCK_DRIFT,
   MAX_DETECTION_MS,
@@ -69,12 +69,12 @@ Deno.test("watchdog: an unsafe setting is refused with the numbers", async (t) =
   }
 });
 
-Deno.test("watchdog: an accepted one resets before another server may take over, and allows for the tolerated stall", () => {
+Deno.test("watchdog: an accepted one resets before another server may take over, and allows for the tolerated stall", async () => {
   const times = fc.record({
     detectionMs: fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }),
     seconds: fc.integer({ min: 1, max: 300 }),
   });
-  fc.assert(fc.property(times, ({ detectionMs, seconds }) => {
+  await fc.assert(fc.property(times, ({ detectionMs, seconds }) => {
     const timing = timingFor(detectionMs);
     const timeoutMs = seconds * 1_000;
     if (watchdogProblems(timing, timeoutMs).length > 0) return;

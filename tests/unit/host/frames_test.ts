@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../core/drop_ins/frames.ts";
 
 const HEAD = Uint8Array.from({ length: 16 }, (_, index) => index % 3 === 0 ? 7 : index);
@@ -14,8 +14,8 @@ function concat(parts: Uint8Array[]): Uint8Array {
   return Uint8Array.from(parts.flatMap((part) => [...part]));
 }
 
-Deno.test("frames: messages are decoded unchanged, whatever is written between them and however the stream is split", () => {
-  fc.assert(fc.property(
+Deno.test("frames: messages are decoded unchanged, whatever is written between them and however the stream is split", async () => {
+  await fc.assert(fc.property(
     fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), fc.jsonValue()), { maxLength: 8 }),
     fc.uint8Array({ maxLength: 20 }),
     fc.array(fc.nat(), { maxLength: 12 }),

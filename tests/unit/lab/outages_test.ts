@@ -1,6 +1,6 @@
 /** Tests how the network lab measures outages, and how its ledger of client requests detects a split brain. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Answer } from "../../lab/network/client.ts";
 import { Ledger } from "../../lab/network/random_faults/ledger.ts";
 import { lengthMs, outagesOf, spreadOf, united } from "../../lab/network/random_faults/outages.ts";
@@ -32,12 +32,12 @@ Deno.test("outages: time that the lab did not observe is excluded, and only once
   ]);
 });
 
-Deno.test("outages: percentiles are lengths that occurred", () => {
+Deno.test("outages: percentiles are lengths that occurred", async () => {
   assert.equal(spreadOf([]), null);
   assert.deepEqual(spreadOf([7]), { count: 1, minMs: 7, medianMs: 7, p90Ms: 7, p99Ms: 7, maxMs: 7 });
   const hundred = Array.from({ length: 100 }, (_, index) => 100 - index);
   assert.deepEqual(spreadOf(hundred), { count: 100, minMs: 1, medianMs: 50, p90Ms: 90, p99Ms: 99, maxMs: 100 });
-  fc.assert(fc.property(fc.array(fc.nat(), { minLength: 1 }), (all) => {
+  await fc.assert(fc.property(fc.array(fc.nat(), { minLength: 1 }), (all) => {
     const { minMs, medianMs, p90Ms, p99Ms, maxMs } = spreadOf(all)!;
     assert.ok(minMs <= medianMs && medianMs <= p90Ms && p90Ms <= p99Ms && p99Ms <= maxMs);
     for (const ms of [minMs, medianMs, p90Ms, p99Ms, maxMs]) assert.ok(all.includes(ms));

@@ -1,6 +1,6 @@
 /** Tests the judge of overlaps that the labs share. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beginsDuring, overlapMs, overlapsOf, Presence } from "../../kit/overlap.ts";
 
 const during = (fromMs, toMs = fromMs) => ({ fromMs, toMs });
@@ -33,15 +33,15 @@ Deno.test("overlap: a single instant within another server's activity is one, wi
   ]);
 });
 
-Deno.test("overlap: its length is the number of milliseconds in which both were active", () => {
-  fc.assert(fc.property(fc.array(fc.tuple(fc.boolean(), fc.boolean()), { maxLength: 40 }), (states) => {
+Deno.test("overlap: its length is the number of milliseconds in which both were active", async () => {
+  await fc.assert(fc.property(fc.array(fc.tuple(fc.boolean(), fc.boolean()), { maxLength: 40 }), (states) => {
     const activity = [0, 1].map((server) => states.flatMap((state, ms) => state[server] ? [during(ms, ms + 1)] : []));
     assert.equal(overlapMs(activity), states.filter(([one, other]) => one && other).length);
   }));
 });
 
-Deno.test("overlap: of samples that alternate between two servers, exactly three active ones in a row are one", () => {
-  fc.assert(fc.property(fc.array(fc.boolean(), { maxLength: 14 }), (samples) => {
+Deno.test("overlap: of samples that alternate between two servers, exactly three active ones in a row are one", async () => {
+  await fc.assert(fc.property(fc.array(fc.boolean(), { maxLength: 14 }), (samples) => {
     const servers = [new Presence(), new Presence()];
     samples.forEach((isActive, number) => servers[number % 2].note(isActive, number));
     const hasThree = samples.some((isActive, at) => isActive && samples[at + 1] && samples[at + 2]);

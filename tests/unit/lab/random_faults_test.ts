@@ -1,6 +1,6 @@
 /** Tests the random faults of the network lab, and its calculation of when the cluster was able to serve. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RECOVERY_MS, TOLERATED_STALL_MS } from "../../lab/network/bounds.ts";
 import { longestAbleMs } from "../../lab/network/random_faults/ability.ts";
 import { draw, nameOf } from "../../lab/network/random_faults/draw.ts";
@@ -16,8 +16,8 @@ const cut = (from: string, to: string, fromMs: number, toMs: number) => ({
 const able = (broken: Parameters<typeof longestAbleMs>[2], candidates = SERVERS) =>
   longestAbleMs(candidates, VOTERS, broken, { fromMs: 100, toMs: 1_100 });
 
-Deno.test("random faults: the same seed and number give the same fault, and others give another", () => {
-  fc.assert(fc.property(fc.nat(), fc.nat({ max: 10_000 }), (seed, number) => {
+Deno.test("random faults: the same seed and number give the same fault, and others give another", async () => {
+  await fc.assert(fc.property(fc.nat(), fc.nat({ max: 10_000 }), (seed, number) => {
     assert.deepEqual(draw(seed, number), draw(seed, number));
   }));
   const texts = new Set<string>();
@@ -27,8 +27,8 @@ Deno.test("random faults: the same seed and number give the same fault, and othe
   assert.equal(texts.size, 1_000);
 });
 
-Deno.test("random faults: they stay within their limits, a second one overlaps the first, and the two never share a target", () => {
-  fc.assert(fc.property(fc.nat(), fc.nat({ max: 10_000 }), (seed, number) => {
+Deno.test("random faults: they stay within their limits, a second one overlaps the first, and the two never share a target", async () => {
+  await fc.assert(fc.property(fc.nat(), fc.nat({ max: 10_000 }), (seed, number) => {
     const { strikes } = draw(seed, number);
     const [first, second] = strikes;
     assert.equal(first.fromMs, 0);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { elfEnd, machineOf, peEnd, withoutProgram } from "../../../packaging/executable_format.ts";
 import { inDirectory } from "../../kit/directory.ts";
 
@@ -31,9 +31,9 @@ function elf(segments: [number, number][], sections: [number, number, number][],
 
 const HEADERS = 64 + 2 * 56 + 2 * 64;
 
-Deno.test("an ELF file ends after the last of its tables, segments and sections, whatever was appended", () => {
+Deno.test("an ELF file ends after the last of its tables, segments and sections, whatever was appended", async () => {
   const place = fc.tuple(fc.nat(5_000), fc.nat(5_000));
-  fc.assert(fc.property(place, place, place, fc.nat(1_000), (one, two, section, appended) => {
+  await fc.assert(fc.property(place, place, place, fc.nat(1_000), (one, two, section, appended) => {
     const end = Math.max(HEADERS, ...[one, two, section].map(([offset, size]) => offset + size));
     const file = elf([one, two], [[1, ...section], [8, 9_000, 9_000]], end + appended);
     assert.equal(elfEnd(file), end);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseOption, parseOptions } from "../../../core/plugin/option_values.ts";
 import type { OptionSpec } from "../../../core/plugin/options.ts";
 import { wordingOf } from "../../kit/wording.ts";
@@ -79,9 +79,9 @@ for (const [declared, value] of bad) {
   });
 }
 
-Deno.test("no value of any shape makes parsing throw, and what is shown of it is short", () => {
+Deno.test("no value of any shape makes parsing throw, and what is shown of it is short", async () => {
   const types = ["string", "integer", "duration", "address", "endpoint", "path", "strings", "addresses"] as const;
-  fc.assert(fc.property(fc.constantFrom(...types), fc.anything(), (type, value) => {
+  await fc.assert(fc.property(fc.constantFrom(...types), fc.anything(), (type, value) => {
     const result = parseOption(spec(type), value, CONTEXT);
     if (!result.ok) assert.ok(result.problem.length < 300);
   }));

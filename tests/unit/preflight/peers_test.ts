@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PreflightReport } from "../../../core/agent/reports.ts";
 import type { AclEntry, GroupRule, InspectedInterface } from "../../../core/aws/inspection.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
@@ -179,8 +179,8 @@ Deno.test("filters: RPCs must pass too, and through network ACLs so must their r
   assert.match(denied(entryOf("17", true, 50_000, 50_001))[0]!, /^security groups/, "heartbeats have one port only");
 });
 
-Deno.test("filters: the matching network ACL entry with the lowest number decides", () => {
-  fc.assert(
+Deno.test("filters: the matching network ACL entry with the lowest number decides", async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.tuple(fc.integer({ min: 1, max: 32_766 }), fc.boolean()), {
         minLength: 1,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import assert from "node:assert/strict";
 import { canonicalCidr, cidrContains } from "../../../sandbox/ec2/cidr.ts";
 
@@ -16,10 +16,10 @@ Deno.test("blocks are stored with their host bits cleared, IPv6 in its shortest 
   }
 });
 
-Deno.test("property: a block contains exactly the addresses that share its prefix", () => {
+Deno.test("property: a block contains exactly the addresses that share its prefix", async () => {
   const octet = fc.integer({ min: 0, max: 255 });
   const address = fc.tuple(octet, octet, octet, octet);
-  fc.assert(fc.property(address, address, fc.integer({ min: 0, max: 32 }), (a, b, prefix) => {
+  await fc.assert(fc.property(address, address, fc.integer({ min: 0, max: 32 }), (a, b, prefix) => {
     const bits = (one: number[]) => one.map((part) => part.toString(2).padStart(8, "0")).join("").slice(0, prefix);
     assert.equal(cidrContains(`${a.join(".")}/${prefix}`, `${b.join(".")}/32`), bits(a) === bits(b));
   }));

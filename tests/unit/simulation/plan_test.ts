@@ -12,8 +12,8 @@ const action: fc.Arbitrary<Action> = fc.record({
   params: fc.dictionary(fc.stringMatching(/^[a-z][a-z-]{0,8}$/), value, { maxKeys: 4, noNullPrototype: true }),
 }, { noNullPrototype: true });
 
-Deno.test("a plan that is written and read is the same plan", () => {
-  fc.assert(fc.property(fc.array(action, { maxLength: 20 }), fc.nat(), fc.boolean(), (actions, seed, cloud) => {
+Deno.test("a plan that is written and read is the same plan", async () => {
+  await fc.assert(fc.property(fc.array(action, { maxLength: 20 }), fc.nat(), fc.boolean(), (actions, seed, cloud) => {
     const plan: Plan = {
       seed,
       kind: "three",
