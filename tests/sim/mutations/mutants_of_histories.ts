@@ -179,7 +179,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "wiped_first_holder_with_a_tie_breaker.txt",
     file: "votes/vote_transfer.ts",
-    from: " || tieBreaker || fence;",
+    from: " || hasTieBreakerMajority || fence;",
     to: " || fence;",
   },
   {
