@@ -14,15 +14,20 @@ export const UNCACHED_FILES = { ignoreCache: true } as const;
 /** The minimum interval between two reloads (a reload may run a program), and also the longest wait for one. */
 const RELOAD_INTERVAL_MS = 1_000;
 
+type Provider = (options?: Record<string, unknown>) => Promise<unknown>;
+
 interface Reloadable extends MiddlewareClient {
-  config: { credentials(options?: { forceRefresh: boolean }): Promise<unknown> };
+  config: { credentials: Provider; credentialDefaultProvider?(input: unknown): Provider };
 }
+
+/** `default-chain` is the SDK's search of the environment, the shared files and the instance's role. */
+type CredentialSource = "default-chain" | "given";
 
 /**
  * Makes the client retry a rejected call once if a reload yields different credentials. This is safe for writes too:
  * AWS has not executed a request that it could not authenticate, and the lease is checked again.
  */
-export function withCredentialReload<Client extends Reloadable>(client: Client): Client {
+export function withCredentialReload<Client extends Reloadable>(client: Client, source: CredentialSource): Client {
   let reloadedMs = -Infinity;
   let reloading: Promise<unknown> = Promise.resolve();
   const current = async (): Promise<string> => {
@@ -37,7 +42,7 @@ export function withCredentialReload<Client extends Reloadable>(client: Client):
       if (classify(error).kind !== "credentials") throw error;
       if (performance.now() - reloadedMs >= RELOAD_INTERVAL_MS) {
         reloadedMs = performance.now();
-        reloading = client.config.credentials({ forceRefresh: true });
+        reloading = source === "given" ? client.config.credentials({ forceRefresh: true }) : replaceChain(client);
       }
       if (!await atMost(RELOAD_INTERVAL_MS, reloading) || await current().catch(() => used) === used) throw error;
       return await next(request);
@@ -45,4 +50,14 @@ export function withCredentialReload<Client extends Reloadable>(client: Client):
   };
   client.middlewareStack.add(middleware, { step: "initialize", name: "credentialReload" });
   return client;
+}
+
+/**
+ * Gives the client a new default chain, if that finds credentials. A forced refresh is not enough: a chain stays with
+ * the role once it has used it, and ignores every refresh for up to ten minutes after one has failed.
+ */
+async function replaceChain({ config }: Reloadable): Promise<void> {
+  const chain = config.credentialDefaultProvider!({ ...config, parentClientConfig: config });
+  await chain({ callerClientConfig: config });
+  config.credentials = chain;
 }

@@ -125,7 +125,8 @@ export class Ec2Sdk {
     const region = this.settings.region ?? this.settings.way?.instead?.region ??
       await findRegion(this.#client(commands, undefined), this.imds, this.#closed.signal, "aws.region");
     this.#closed.signal.throwIfAborted();
-    return { client: withCredentialReload(this.#client(commands, region)), commands, region };
+    const source = this.settings.roleArn !== undefined || this.settings.way?.instead ? "given" : "default-chain";
+    return { client: withCredentialReload(this.#client(commands, region), source), commands, region };
   }
 
   #client(commands: LoadedSdk["commands"], region: string | undefined): EC2Client {

@@ -135,7 +135,7 @@ export class ServiceSdk<Sdk, Client extends ServiceClient> {
       await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_TIMEOUT_MS), "`region` next to `type`");
     const own = `the ${this.parts.service.name} endpoint${this.parts.global ? "" : ` of ${region}`}`;
     const endpoint = this.settings.endpoint ?? own;
-    return { sdk, client: withCredentialReload(create(region)), endpoint };
+    return { sdk, client: withCredentialReload(create(region), instead ? "given" : "default-chain"), endpoint };
   }
 }
 
