@@ -55,6 +55,9 @@ const options = taskOptions(USAGE, {
 async function runFiles(files: readonly string[], programs: string): Promise<number> {
   const root = await wineRoot();
   await Deno.copyFile(await cached(DENO_EXE, console.log), join(programs, "deno.exe"));
+  // deno.exe has no network, and needs the native packages for Windows that the lock file lists.
+  const install = [Deno.execPath(), "install", "--quiet", "--os=win32", "--arch=x64"];
+  await run(["env", "-C", REPOSITORY, ...install], undefined, BUILD_MS);
   const { denoDir } = JSON.parse(await run([Deno.execPath(), "info", "--json"]));
   const directories = [REPOSITORY, programs, denoDir, dirname(Deno.execPath())];
   const env = {
