@@ -17,6 +17,8 @@ export interface CloudAddress {
   readonly isSilent: boolean;
   /** Reports that a read shows the address here or elsewhere, or that AWS has accepted a change to here. */
   report(kind: "confirmed" | "elsewhere" | "accepted"): void;
+  /** Reports that clients probably arrive from now on, because the address needs no change. It dates an outage's end. */
+  ready(): void;
   /** Reports an attempt that has failed. */
   failed(thrown: unknown): void;
   /** Runs the type's `probeCloud`. */

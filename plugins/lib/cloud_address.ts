@@ -96,6 +96,7 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
     if (context.isKept) return true;
     const isPreactivated = await context.preactivated;
     progress.isAssumed = !change.isRepair && (address?.leadsHere ?? isPreactivated ?? false);
+    if (progress.isAssumed) address?.ready();
   }
   let failure: unknown;
   progress.isAccepted = false;

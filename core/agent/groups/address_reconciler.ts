@@ -75,6 +75,7 @@ export class AddressReconciler implements Watcher {
         return engine.queries.cloudAddress(name).isSilent;
       },
       report: (kind) => this.#send(resource, { kind }),
+      ready: () => void contexts.changing(resource.group, name),
       failed: (thrown) =>
         this.#send(
           resource,

@@ -18,6 +18,7 @@ async function play(leadsHere, answers, { isRepair, ...more } = {}) {
   const cloudAddress = {
     leadsHere,
     report: (kind) => events.push(kind),
+    ready: () => events.push("ready"),
     failed: ({ symptom }) => events.at(-1) === symptom || events.push(symptom),
   };
   await pointHere(
@@ -28,14 +29,14 @@ async function play(leadsHere, answers, { isRepair, ...more } = {}) {
 }
 
 Deno.test("an address that last led here is not changed, and needs no answer", async () => {
-  assert.equal(await play(true, [yes]), "READ confirmed");
-  assert.equal(await play(true, [throttled]), "READ");
+  assert.equal(await play(true, [yes]), "ready READ confirmed");
+  assert.equal(await play(true, [throttled]), "ready READ");
   assert.equal(await play(true, [], { isKept: true }), "");
 });
 
 Deno.test("AWS's answer overrules the hint", async () => {
-  assert.equal(await play(true, [no, accepted, yes]), "READ elsewhere POINT accepted READ confirmed");
-  assert.equal(await play(true, [denied]), "READ access-denied throws denied");
+  assert.equal(await play(true, [no, accepted, yes]), "ready READ elsewhere POINT accepted READ confirmed");
+  assert.equal(await play(true, [denied]), "ready READ access-denied throws denied");
 });
 
 Deno.test("an accepted change needs no read, an unanswered one is repeated, and a refused one is not", async () => {

@@ -77,8 +77,8 @@ export type HistoryEvent =
   /**
    * The order with the record number `of` has completed. `changedMs` is in milliseconds after the order:
    *
-   * - for a start, when it sent its last change to a cloud API, not counting repetitions of an accepted one (absent if
-   *   it sent none, or if clients do not depend on it);
+   * - for a start, when it sent its last change to a cloud API, not counting repetitions of an accepted one, or when
+   *   it was ready for an address that needed no change (absent if neither, or if clients do not depend on it);
    * - for a stop, when it first affected clients (its end if it never did; absent means immediately).
    */
   | { type: "outcome"; of: number; tookMs: number; changedMs?: number; failure?: Failure }
