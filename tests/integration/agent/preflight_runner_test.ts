@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Agent } from "../../../core/agent/agent.ts";
+import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { preflightAnswer, preflightRpc, queryPreflight } from "../../../core/features/preflight/rpc.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
@@ -60,6 +61,18 @@ const stop = async (...agents: { agent: Agent }[]) => {
   await Promise.all(agents.map(({ agent }) => agent.ended));
 };
 
+/**
+ * Waits for a preflight to which server2 has responded. A preflight waits only briefly for a peer, so on a busy machine
+ * it may rightly report that there was no response.
+ */
+function answeredPreflight(agent: Agent, all: boolean) {
+  return until("server2 responds to a preflight", async () => {
+    const found = await agent.api.preflight(all);
+    const hasResponded = !found.own?.findings.some(({ code }) => code === FAULT_CODES.path);
+    return hasResponded && (!all || found.peers.server2 !== undefined) && found;
+  }, { everyMs: 200 });
+}
+
 Deno.test("an operator's preflight of all servers through one agent shows what would fail on the other", () =>
   withAgents(async (dir) => {
     // A preflight warns about a machine that is too slow for the timing, as a busy one is for `fast`.
@@ -71,7 +84,7 @@ Deno.test("an operator's preflight of all servers through one agent shows what w
       await until("both hear each other", () => isConnected(one.agent) && isConnected(two.agent));
       await Deno.remove(join(two.home, "services", "db"));
 
-      const found = await one.agent.api.preflight(true);
+      const found = await answeredPreflight(one.agent, true);
       assert.equal(found.own?.server, "server1");
       assert.deepEqual(found.own.findings.filter(({ status, code }) => status !== "ok" && code !== 43), []);
       const clock = found.own.findings.find(({ message }) => message.startsWith("the clock of server2"));
@@ -114,7 +127,7 @@ Deno.test("differing configurations are reported, and a server that is not runni
         "the one hears the other",
         () => one.agent.view().view.servers.find(({ name }) => name === "server2")?.silentMs !== null,
       );
-      const { own } = await one.agent.api.preflight(false);
+      const { own } = await answeredPreflight(one.agent, false);
       assert.ok(
         own?.findings.some(({ subject, code, status }) => subject === "server2" && code === 45 && status === "warning"),
       );
