@@ -25,26 +25,38 @@ type CredentialSource = "default-chain" | "given";
 
 /**
  * Makes the client retry a rejected call once if a reload yields different credentials. This is safe for writes too:
- * AWS has not executed a request that it could not authenticate, and the lease is checked again.
+ * AWS has not executed a request that it has rejected, and the lease is checked again.
  */
 export function withCredentialReload<Client extends Reloadable>(client: Client, source: CredentialSource): Client {
   let reloadedMs = -Infinity;
-  let reloading: Promise<unknown> = Promise.resolve();
+  let reloading: Promise<unknown> | undefined;
+  /** The credentials as of the first call or the last reload. */
+  let loaded: string | undefined;
   const current = async (): Promise<string> => {
     const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials() as Record<string, string>;
     return [accessKeyId, secretAccessKey, sessionToken].join();
   };
+  const reload = async (used: string): Promise<void> => {
+    [reloadedMs, loaded] = [performance.now(), used];
+    await (source === "given" ? client.config.credentials({ forceRefresh: true }) : replaceChain(client));
+    loaded = await current();
+  };
   const middleware = (next: (request: unknown) => Promise<unknown>) => async (request: unknown) => {
     const used = await current();
+    loaded ??= used;
     try {
       return await next(request);
     } catch (error) {
-      if (classify(error).kind !== "credentials") throw error;
-      if (performance.now() - reloadedMs >= RELOAD_INTERVAL_MS) {
-        reloadedMs = performance.now();
-        reloading = source === "given" ? client.config.credentials({ forceRefresh: true }) : replaceChain(client);
+      const { kind } = classify(error);
+      // The chain may have fallen back to the role only because an earlier source failed once. So a denial causes one
+      // new search after each renewal of the credentials.
+      const mayHaveWrongSource = kind === "denied" && source === "default-chain" && used !== loaded;
+      if (kind !== "credentials" && !mayHaveWrongSource) throw error;
+      if (reloading === undefined && performance.now() - reloadedMs >= RELOAD_INTERVAL_MS) {
+        reloading = reload(used).finally(() => reloading = undefined);
       }
-      if (!await atMost(RELOAD_INTERVAL_MS, reloading) || await current().catch(() => used) === used) throw error;
+      if (reloading !== undefined && !await atMost(RELOAD_INTERVAL_MS, reloading)) throw error;
+      if (await current().catch(() => used) === used) throw error;
       return await next(request);
     }
   };
