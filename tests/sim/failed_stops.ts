@@ -14,7 +14,7 @@ import { Random } from "../../core/simulation/random.ts";
 import { failService } from "../../core/simulation/services.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
-import { type Kind, KINDS } from "./kinds.ts";
+import { DRAWN_KINDS, type Kind } from "./kinds.ts";
 import type { Plan } from "./plan.ts";
 import { isolate, runUntil } from "./trials.ts";
 
@@ -89,8 +89,8 @@ const hindranceOf = (seed: number): Hindrance => HINDRANCES[seed % HINDRANCES.le
 /** Returns the plan of a seed. Two servers on their own can't fail over, so that kind is never used. */
 export function failedStopPlanOf(seed: number, only?: Kind): Plan {
   const { set, isMirrored } = hindranceOf(seed);
-  const kinds = KINDS.filter((kind) => kind !== "two" && !(set === removeVotes && kind === "two-and-fence"));
-  const kind = only && kinds.includes(only) ? only : new Random(seed ^ 0x1f83d9ab).pick(kinds);
+  const failsOver = (kind: Kind): boolean => kind !== "two" && !(set === removeVotes && kind === "two-and-fence");
+  const kind = only && failsOver(only) ? only : new Random(seed ^ 0x1f83d9ab).pick(DRAWN_KINDS.filter(failsOver));
   return {
     seed,
     kind,

@@ -13,7 +13,7 @@ import { awsPlanOf } from "./aws_outages.ts";
 import { CAMPAIGN_MS, Campaigns, FIRST_CAMPAIGN_MS } from "./campaigns.ts";
 import { drawChanges, drawHandEdits, drawWatchedChanges } from "./changes.ts";
 import { Draft } from "./draft.ts";
-import { clusterOf, type Kind, KINDS, serversOf } from "./kinds.ts";
+import { clusterOf, DRAWN_KINDS, type Kind, serversOf } from "./kinds.ts";
 import { drawMaintenance } from "./maintenance_requests.ts";
 import { hasMistakes, withMistakes } from "./mistakes.ts";
 import { drawUnusablePackets } from "./unusable_packets.ts";
@@ -117,7 +117,7 @@ function faultsOf(
 ): Plan {
   const changes = wishesChanges || combined;
   const random = new Random(seed ^ 0x9e3779b9);
-  const drawn = random.pick(KINDS);
+  const drawn = random.pick(DRAWN_KINDS);
   const kind = only ?? (combined ? mostlySmall(seed, drawn) : drawn);
   const overload = new Overload(seed);
   const few = 1 + Math.floor(random.next() * 2);

@@ -11,12 +11,13 @@ export type Kind =
   | "two-and-fence"
   | "two-and-tie-breaker-and-fence"
   | "three"
+  | "three-and-fence"
   | "four-and-tie-breaker"
   | "four-and-witness"
   | "five";
 
-/** All kinds. */
-export const KINDS: readonly Kind[] = [
+/** The kinds that a seed chooses from. A change gives every seed another history. */
+export const DRAWN_KINDS: readonly Kind[] = [
   "two",
   "two-and-tie-breaker",
   "two-and-witness",
@@ -27,6 +28,9 @@ export const KINDS: readonly Kind[] = [
   "four-and-witness",
   "five",
 ];
+
+/** All kinds. */
+export const KINDS: readonly Kind[] = [...DRAWN_KINDS, "three-and-fence"];
 
 /** The stop time of the first group of a cluster that is `timed`, in milliseconds. */
 const STOP_TIME_MS = 4_000;

@@ -230,10 +230,10 @@ export class VoteTransfer {
     const state = this.#durable;
     if (give || ask || !state.unsure.includes(from)) return;
     const { witness, tieBreaker, fence } = this.local.spec;
-    // Among more servers, a win with the tie-breaker needs another voter, which remembers it. There the entry would
-    // only keep this server from taking votes.
-    const hasTieBreakerMajority = tieBreaker && this.local.others.length === 1;
-    const mayHaveWon = state.closed[from] !== undefined || witness || hasTieBreakerMajority || fence;
+    // Among more servers, a win with a tie-breaker or a fence needs another voter, which remembers it. There the entry
+    // would only keep this server from taking votes.
+    const canWinAlone = (tieBreaker || fence) && this.local.others.length === 1;
+    const mayHaveWon = state.closed[from] !== undefined || witness || canWinAlone;
     if (mayHaveWon && this.voter.mayRunForgottenGroup) return;
     state.unsure = state.unsure.filter((server) => server !== from);
     this.local.markDirty();
