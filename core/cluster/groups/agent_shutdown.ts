@@ -238,7 +238,11 @@ export class AgentShutdown {
     );
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
     // just started may reach it without having its vote yet.
-    const externalVotes = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
+    const hasThird = taker !== undefined && this.peers.heartbeat(taker)?.third;
+    // A tie-breaker votes only if every reachable server agrees, and a server without its vote can't.
+    const isBlocked = this.local.spec.tieBreaker &&
+      remaining.some((server) => this.peers.heartbeat(server)?.votes.length === 0);
+    const externalVotes = hasThird && !isBlocked ? 1 : 0;
     return votes.size + externalVotes < this.local.majority ? taker : undefined;
   }
 

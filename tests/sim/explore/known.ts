@@ -510,6 +510,7 @@ export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   wiped_first_holder_with_a_tie_breaker: "as the one before",
   replaced_server_among_four_that_stays_as_the_last: "it takes four servers",
   replaced_server_among_three_with_a_fence: "no small cluster has three servers and a fence",
+  server_that_leaves_beside_a_peer_without_its_vote: "it takes four servers",
   forgotten_freeze_whose_record_is_deleted: "it takes more faults than a budget allows",
   cleanup_among_four_servers_after_a_witness_outage: "it takes four servers",
   raised_epoch_that_no_majority_voted_for: "it takes five servers",
