@@ -13,7 +13,7 @@ Deno.test({
   fn: async () => {
     const program = fileURLToPath(new URL("./floating_program.ts", import.meta.url));
     const result = await exec(
-      [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", "--no-lock", program],
+      [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", program],
       { signal: AbortSignal.timeout(60_000) },
     );
     assert.equal(result.status, 0, result.stderr);

@@ -22,7 +22,7 @@ Deno.test({
   fn: async () => {
     const program = fileURLToPath(new URL("./namespace_program.ts", import.meta.url));
     const result = await exec(
-      ["unshare", "-n", Deno.execPath(), "run", "-A", "--no-lock", program],
+      ["unshare", "-n", Deno.execPath(), "run", "-A", program],
       { signal: AbortSignal.timeout(30_000) },
     );
     assert.equal(result.status, 0, result.stderr);
@@ -38,7 +38,7 @@ Deno.test({
   fn: async () => {
     const program = fileURLToPath(new URL("./netlink_program.ts", import.meta.url));
     const result = await exec(
-      ["unshare", "-n", Deno.execPath(), "run", "-A", "--no-lock", program],
+      ["unshare", "-n", Deno.execPath(), "run", "-A", program],
       { signal: AbortSignal.timeout(90_000) },
     );
     assert.equal(result.status, 0, result.stderr);

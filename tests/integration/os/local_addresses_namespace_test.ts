@@ -11,7 +11,7 @@ Deno.test({
   ignore: Deno.build.os !== "linux" || lacks(NAME, "root, unshare, ip and mount", await canUnshare()),
   fn: async () => {
     const program = fileURLToPath(new URL("./local_addresses_program.ts", import.meta.url));
-    const command = [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", "--no-lock", program] as const;
+    const command = [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", program] as const;
     const result = await exec(command, { signal: AbortSignal.timeout(60_000) });
     assert.equal(result.status, 0, result.stderr);
     const observed = {

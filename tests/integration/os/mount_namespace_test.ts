@@ -36,7 +36,7 @@ Deno.test({
   fn: async (t) => {
     const program = fileURLToPath(new URL("./mount_program.ts", import.meta.url));
     const result = await inDirectory((directory) =>
-      runInNamespace(directory, [Deno.execPath(), "run", "-A", "--no-lock", program, directory], 90_000)
+      runInNamespace(directory, [Deno.execPath(), "run", "-A", program, directory], 90_000)
     );
     assert.equal(result.status, 0, result.stderr);
     const { said, preflight, late, ...saw } = JSON.parse(result.stdout);

@@ -14,7 +14,7 @@ Deno.test({
   fn: () =>
     inDirectory(async (directory) => {
       const program = fileURLToPath(new URL("./first_plugins_program.ts", import.meta.url));
-      const command = [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", "--no-lock", program, directory] as const;
+      const command = [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", program, directory] as const;
       const { status, stdout, stderr } = await exec(command, { signal: AbortSignal.timeout(100_000) });
       assert.equal(status, 0, stderr);
       const { "quorum.ts": tieBreaker, ...others } = JSON.parse(stdout);
