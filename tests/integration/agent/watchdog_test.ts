@@ -261,7 +261,7 @@ Deno.test("watchdog: a real agent feeds it on its own wake-ups, not while hung o
     const fake = await FakeWatchdog.make(dir, { timeout: "1" });
     const path = await fake.pipe();
     const agent = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--no-lock", "--no-check", AGENT, dir],
+      args: ["run", "-A", "--no-check", AGENT, dir],
       stdin: "null",
       stdout: "null",
       stderr: "inherit",

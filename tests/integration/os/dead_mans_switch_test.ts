@@ -33,7 +33,7 @@ async function ended(guard: DeadMansSwitch): Promise<void> {
 /** Starts a real agent process; resolves once its switch is armed. */
 async function startAgent(commands: string[][], timeoutMs = 1_000, aliveMs = 0) {
   const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-lock", AGENT, JSON.stringify(commands), String(timeoutMs), String(aliveMs)],
+    args: ["run", "-A", AGENT, JSON.stringify(commands), String(timeoutMs), String(aliveMs)],
     stdin: "null",
     stdout: "piped",
     stderr: "inherit",
@@ -88,7 +88,7 @@ Deno.test("a start program does not run if the agent dies before the switch know
   await inDirectory(async (directory) => {
     const flag = join(directory, "flag");
     const agent = fileURLToPath(new URL("./dying_agent.ts", import.meta.url));
-    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["run", "-A", "--no-lock", agent, flag] })
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["run", "-A", agent, flag] })
       .output();
     const program = Number(new TextDecoder().decode(stdout));
     assert.ok(program > 0);

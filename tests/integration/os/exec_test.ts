@@ -120,7 +120,7 @@ Deno.test("a daemon can still write if the agent that started it is killed", asy
   await using bench = await createBench();
   const file = join(bench.folder, "well");
   const agent = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-lock", LEAVER, "sh", "-c", `(sleep 0.3; ${DAEMON}) & echo started`, file],
+    args: ["run", "-A", LEAVER, "sh", "-c", `(sleep 0.3; ${DAEMON}) & echo started`, file],
     stdin: "null",
     stdout: "piped",
     stderr: "inherit",

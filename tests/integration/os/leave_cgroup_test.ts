@@ -182,7 +182,7 @@ Deno.test({
             'echo $$ >"$1/cgroup.procs" && shift && exec "$@"',
             "service",
             cgroup,
-            ...[Deno.execPath(), "run", "-A", "--no-lock", AGENT, JSON.stringify([["touch", flag]])],
+            ...[Deno.execPath(), "run", "-A", AGENT, JSON.stringify([["touch", flag]])],
           ],
           stdin: "null",
           stdout: "piped",

@@ -174,7 +174,7 @@ Deno.test("a supervisor that wakes up does not repeat the stop of its replacemen
 Deno.test("the stop commands still run when the agent and the supervisor are killed together", () =>
   inDirectory(async (dir) => {
     const flag = join(dir, "stopped");
-    const args = ["run", "-A", "--no-lock", AGENT, JSON.stringify([["touch", flag]]), String(NEVER_MS)];
+    const args = ["run", "-A", AGENT, JSON.stringify([["touch", flag]]), String(NEVER_MS)];
     const agent = new Deno.Command(Deno.execPath(), { args, stdout: "piped" }).spawn();
     const output = agent.stdout.getReader();
     const [guard, service] = new TextDecoder().decode((await output.read()).value).split(" ").map(Number);

@@ -93,7 +93,7 @@ export class ProbeClient extends Client<Answer> {
     const prober = new Deno.Command("ip", {
       args: [
         ...["netns", "exec", this.network.namespace("client")],
-        ...[Deno.execPath(), "run", "-A", "-q", "--no-lock", PROBER, String(this.port), ...targets],
+        ...[Deno.execPath(), "run", "-A", "-q", PROBER, String(this.port), ...targets],
       ],
       stdin: "null",
       stdout: "piped",
