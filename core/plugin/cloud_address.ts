@@ -13,6 +13,8 @@ export { isUnanswered };
 export interface CloudAddress {
   /** True if the address led to this server when AWS last answered. */
   readonly leadsHere: boolean;
+  /** True if that was before the group's current epoch. */
+  readonly isHintOld: boolean;
   /** True if the latest attempt got no answer. */
   readonly isSilent: boolean;
   /** Reports that a read shows the address here or elsewhere, or that AWS has accepted a change to here. */

@@ -12,7 +12,7 @@ import { type Cloud, REFUSAL } from "./cloud.ts";
 import type { Server, WorldView } from "./world_view.ts";
 
 /** The times of the real agent and plugins. */
-const READ_PATIENCE_MS = 2_000;
+const [READ_PATIENCE_MS, PRECAUTION_AFTER_MS] = [2_000, 250];
 const [BACKOFF_MS, QUICK_ROUNDS, TURN_INTERVAL_MS] = [200, 3, 2_000];
 const REPAIR_TIMEOUT_MS = 5_000;
 const [PROBE_TIMEOUT_MS, PROBE_RETRY_INTERVAL_MS] = [6_000, 10_000];
@@ -160,9 +160,7 @@ export class AddressAgent {
     this.#read(resource, (leadsHere) => {
       if (tenure() !== before) return done();
       this.#reportRead(group, resource, leadsHere);
-      const { cloudAddresses, groups } = this.machine.engine!.state();
-      const isDue = cloudAddresses.get(resource)?.hereEpoch !== groups.find(({ name }) => name === group)?.epoch;
-      if (leadsHere || !isDue || !this.#repair(group, resource, done)) done();
+      if (leadsHere || !this.#isHintOld(group, resource) || !this.#repair(group, resource, done)) done();
     });
   }
 
@@ -240,6 +238,8 @@ export class AddressAgent {
       const go = (leadsHere: boolean | undefined): void => {
         if (isOver || !this.#work.has(work)) return;
         isOver = true;
+        // The end of the wait aborts a precaution.
+        if (work.isChanging) this.#report(group, resource, { kind: "unanswered", failure: NO_ANSWER });
         if (leadsHere === undefined && mayAssume) return this.#end(work);
         this.#reportRead(group, resource, leadsHere);
         if (leadsHere) return this.#end(work);
@@ -247,7 +247,8 @@ export class AddressAgent {
         const delayMs = round > QUICK_ROUNDS ? TURN_INTERVAL_MS : round === 1 && !failure ? 0 : BACKOFF_MS * round;
         this.#after(delayMs, () => this.#attempt(work, false, round + 1));
       };
-      this.#read(resource, go);
+      if (isAssumed && this.#isHintOld(group, resource)) this.#checkOldHint(work, go);
+      else this.#read(resource, go);
       if (mayAssume) this.#after(READ_PATIENCE_MS, () => go(undefined));
     };
     if (!this.#work.has(work)) return;
@@ -257,6 +258,19 @@ export class AddressAgent {
       else if (failure && this.#leadsHere(resource)) this.#end(work);
       else read(!failure && !this.machine.isPrevious, failure);
     });
+  }
+
+  /** Reads the address, and sends the change as a precaution if that takes long. */
+  #checkOldHint(work: Work, done: (leadsHere: boolean | undefined) => void): void {
+    let isOver = false;
+    const go = (leadsHere: boolean | undefined): void => {
+      if (isOver || !this.#work.has(work)) return;
+      isOver = true;
+      if (leadsHere === undefined) this.#change(work, () => this.#read(work.resource, done));
+      else done(leadsHere);
+    };
+    this.#read(work.resource, go);
+    this.#after(PRECAUTION_AFTER_MS, () => go(undefined));
   }
 
   #change(work: Work, done: (failure?: Failure) => void): void {
@@ -326,6 +340,11 @@ export class AddressAgent {
   #leadsHere(resource: string): boolean {
     const { engine, isPrevious } = this.machine;
     return !isPrevious && engine !== null && engine.queries.cloudAddress(resource).leadsHere;
+  }
+
+  #isHintOld(group: string, resource: string): boolean {
+    const { cloudAddresses, groups } = this.machine.engine!.state();
+    return cloudAddresses.get(resource)?.hereEpoch !== groups.find(({ name }) => name === group)?.epoch;
   }
 
   #isLeased(group: string): boolean {

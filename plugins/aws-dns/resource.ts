@@ -168,11 +168,11 @@ async function writeRecord(
     api: "Route 53",
     isRepair,
     // Each attempt first reads the record, so that a change whose response was lost is not made twice.
-    async point() {
-      const found = await findRecord(context);
+    async point(signal) {
+      const found = await findRecord({ ...context, signal });
       if (isAsWanted(found, wanted)) log.info(`${recordLabel(wanted)} is already ${wanted.values[0]}`);
       else {
-        changeId = await recordsOf(context).upsert(wanted, context);
+        changeId = await recordsOf(context).upsert(wanted, { ...context, signal });
         log.info(
           `${recordLabel(wanted)} is now ${wanted.values[0]}; previously it ` +
             `${found === null ? "did not exist" : `was ${found.values.join(", ")}`}`,

@@ -101,8 +101,9 @@ async function associate(context: PluginContext<AwsEipOptions>, { isRepair = fal
     async prepare(isKnown) {
       if (!isKnown) await ownInterface(ec2, context, context.os.nics(signal));
     },
-    async point() {
-      ownAssociationsOf(context).set(options.allocation, await ec2.associateAddress(targetOf(options), { signal }));
+    async point(within) {
+      const association = await ec2.associateAddress(targetOf(options), { signal: within });
+      ownAssociationsOf(context).set(options.allocation, association);
     },
     async read(within) {
       const eip = await ec2.elasticIp(options.allocation, { signal: within });

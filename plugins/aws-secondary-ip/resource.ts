@@ -114,14 +114,14 @@ async function assign(
   prepare: (isKnown: boolean) => Promise<void>,
   { isRepair = false } = {},
 ): Promise<void> {
-  const { options: { ip, eni: eniId }, signal, log } = context;
+  const { options: { ip, eni: eniId }, log } = context;
   await pointHere(context, {
     what: `the assignment of ${ip} to ${eniId}`,
     api: "EC2",
     isRepair,
     prepare,
-    async point() {
-      const { vpcId } = await networkInterface(ec2, eniId, context);
+    async point(signal) {
+      const { vpcId } = await networkInterface(ec2, eniId, { ...context, signal });
       await ec2.assignAddress({ eniId, vpcId, ip }, { signal });
       log.info(`${ip} is assigned to ${eniId}`);
     },

@@ -74,7 +74,7 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     // Move the routes early only if this server drops the packets until it has the address, as the old server does.
     if (!await os.discardsTraffic?.(nic, options.ip, signal)) return false;
     try {
-      await routes.point();
+      await routes.point(signal);
     } catch (error) {
       if (gotNoAnswer(error)) cloudAddress?.failed(error);
       return false;

@@ -34,17 +34,17 @@ export class RouteChange implements Pick<CloudChange, "what" | "api" | "point" |
   }
 
   /** Reads the tables, unless they are cached. Throws if there is none. */
-  async findTables(): Promise<void> {
-    if (cachedTables(this.context.options, this.context).length === 0) await this.#readTables(this.context.signal);
+  async findTables(signal = this.context.signal): Promise<void> {
+    if (cachedTables(this.context.options, this.context).length === 0) await this.#readTables(signal);
   }
 
   /**
    * Writes the stray tables. Before the first read, it writes the cached ones, so that a failover does not wait for a list
    * that hardly ever changes.
    */
-  readonly point = async (): Promise<void> => {
-    const { options, signal } = this.context;
-    await this.findTables();
+  readonly point = async (signal: AbortSignal): Promise<void> => {
+    const { options } = this.context;
+    await this.findTables(signal);
     const failures = await writeAll(this.ec2, options, this.#stray ?? cachedTables(options, this.context), signal);
     const passing = [...failures.values()].find((error) => !isPermanent(error));
     // A cached table may have been deleted. The read that follows shows whether a refusal matters.

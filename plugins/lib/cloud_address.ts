@@ -8,13 +8,15 @@
 import { isPermanent } from "../../core/aws/failure.ts";
 import { elapsed, remainingMs, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { gotNoAnswer } from "../../core/plugin/cloud_address.ts";
+import { type CloudAddress, gotNoAnswer } from "../../core/plugin/cloud_address.ts";
 import type { ActivateContext, DeactivateContext, PluginContext } from "../../core/plugin/contract.ts";
 import { ClientCache } from "./aws_store_options.ts";
 import { backoff, stableMessage, timeoutFault } from "./retry.ts";
 
 /** How long a start waits for a read of an address that probably leads here. The agent confirms it later. */
 const READ_PATIENCE_MS = 2_000;
+/** How long a start waits for that read before it sends the change as a precaution, if the hint is old. */
+const PRECAUTION_AFTER_MS = 250;
 /** While AWS does not answer, the addresses of an agent take turns at this interval, to stay within its rate limits. */
 const TURN_INTERVAL_MS = 2_000;
 /** The number of attempts before that. Most errors are over by then. */
@@ -33,7 +35,7 @@ export interface CloudChange {
    */
   prepare?(isKnown: boolean): Promise<void>;
   /** Sends the change, and resolves when AWS has accepted it. */
-  point(): Promise<void>;
+  point(signal: AbortSignal): Promise<void>;
   /** Reads whether the address leads here. */
   read(signal: AbortSignal): Promise<boolean>;
   /** Returns the fault for an accepted change that reads do not show. */
@@ -102,7 +104,7 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
   progress.isAccepted = false;
   if (!progress.isAssumed) {
     try {
-      await change.point();
+      await change.point(signal);
       progress.isAssumed = progress.isAccepted = true;
       address?.report("accepted");
     } catch (error) {
@@ -117,7 +119,11 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
   }
   // Without an agent, nothing would confirm the address later.
   const mayAssume = progress.isAssumed && address !== undefined;
-  const leadsHere = await (mayAssume ? briefly(signal, change.read) : change.read(signal)).catch((error) => {
+  const read = (within: AbortSignal): Promise<boolean> =>
+    mayAssume && !progress.isAccepted && address.isHintOld
+      ? checkOldHint(address, change, within)
+      : change.read(within);
+  const leadsHere = await (mayAssume ? briefly(signal, read) : read(signal)).catch((error) => {
     throw isPermanent(error) ? error : failure ?? error;
   });
   if (leadsHere === undefined) return true;
@@ -127,12 +133,31 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
   return leadsHere;
 }
 
+/**
+ * Reads whether the address still leads here. Somebody may have moved it while the group was stopped, so the change is
+ * sent too if the read takes long: AWS may accept changes although it answers no read. The change is not sent first,
+ * because one that gets no answer may take effect after a later failover.
+ */
+async function checkOldHint(address: CloudAddress, change: CloudChange, signal: AbortSignal): Promise<boolean> {
+  const leadsHere = await briefly(signal, change.read, PRECAUTION_AFTER_MS);
+  if (leadsHere !== undefined) return leadsHere;
+  try {
+    await change.point(signal);
+    address.report("accepted");
+  } catch (error) {
+    // A refusal matters only if the read shows another target. The change is then sent again.
+    if (gotNoAnswer(error)) address.failed(error);
+  }
+  return await change.read(signal);
+}
+
 /** Runs a read that a start can do without. Resolves with undefined if AWS does not answer soon. */
 export async function briefly<T>(
   signal: AbortSignal,
   read: (signal: AbortSignal) => Promise<T>,
+  patienceMs = READ_PATIENCE_MS,
 ): Promise<T | undefined> {
-  const ms = Math.min(READ_PATIENCE_MS, (remainingMs(signal) ?? Infinity) / 2);
+  const ms = Math.min(patienceMs, (remainingMs(signal) ?? Infinity) / 2);
   return await withDeadline(signal, ms, (within) =>
     read(within).catch((error) => {
       if (signal.aborted || (!within.aborted && isPermanent(error))) throw error;

@@ -71,6 +71,10 @@ export class AddressReconciler implements Watcher {
       get leadsHere() {
         return engine.queries.cloudAddress(name).leadsHere && isSameAddress();
       },
+      get isHintOld() {
+        const { cloudAddresses, groups } = engine.state();
+        return cloudAddresses.get(name)?.hereEpoch !== groups.find((one) => one.name === resource.group)?.epoch;
+      },
       get isSilent() {
         return engine.queries.cloudAddress(name).isSilent;
       },
@@ -103,7 +107,7 @@ export class AddressReconciler implements Watcher {
         if (typeof result === "boolean") address.report(result ? "confirmed" : "elsewhere");
         else address.failed(result.thrown);
         // A hint from an earlier epoch may be wrong, and AWS may accept changes although it answers no read.
-        const isDue = engine.state().cloudAddresses.get(name)?.hereEpoch !== groupState()?.epoch || !address.leadsHere;
+        const isDue = address.isHintOld || !address.leadsHere;
         // The plugin reports the outcome of its repair.
         if (result !== true && isDue) await orders.get(group)?.repair(name, REPAIR_TIMEOUT_MS).catch(() => {});
       }

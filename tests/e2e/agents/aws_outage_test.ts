@@ -101,6 +101,9 @@ Deno.test("a wrong hint is corrected although EC2 answers no read, and such an E
     }
     sandbox.faults.add({ kind: "throttle", action: "Describe*" });
     assert.equal((await baton(a, "start", "failover1")).status, 0);
+    for (const { destination, eniId } of sandbox.region.routeTables.flatMap(({ routes }) => routes)) {
+      if (destination === "10.1.0.20/32") assert.equal(eniId, topology.servers[0].eniId, "the start corrects it");
+    }
     await until("the first server serves", () => observer.answering() === a.name, WAIT);
     const moved = await baton(a, "move", "failover1", b.name);
     assert.equal(moved.status, 0, moved.text);

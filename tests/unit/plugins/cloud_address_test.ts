@@ -6,17 +6,24 @@ import { pointHere, staysInCloud } from "../../../plugins/lib/cloud_address.ts";
 const throttled = () => Promise.reject(new Fault(5, "throttled", { symptom: "throttled", uncertain: true }));
 const denied = () => Promise.reject(new Fault(5, "denied", { symptom: "access-denied" }));
 const [yes, no, accepted] = [() => Promise.resolve(true), () => Promise.resolve(false), () => Promise.resolve()];
+const hangs = (signal) =>
+  new Promise((_, reject) => {
+    const fail = () => reject(new Fault(6, "silent", { symptom: "endpoint-silent", uncertain: true }));
+    if (signal.aborted) fail();
+    signal.addEventListener("abort", fail);
+  });
 const log = { debug() {}, info() {}, warn() {} };
 
 /** Plays the answers in order, and returns the calls and reports. */
-async function play(leadsHere, answers, { isRepair, ...more } = {}) {
+async function play(leadsHere, answers, { isRepair, isHintOld, ...more } = {}) {
   const events = [];
-  const call = (name) => () => {
+  const call = (name) => (signal) => {
     events.push(name);
-    return answers.shift()();
+    return answers.shift()(signal);
   };
   const cloudAddress = {
     leadsHere,
+    isHintOld,
     report: (kind) => events.push(kind),
     ready: () => events.push("ready"),
     failed: ({ symptom }) => events.at(-1) === symptom || events.push(symptom),
@@ -37,6 +44,20 @@ Deno.test("an address that last led here is not changed, and needs no answer", a
 Deno.test("AWS's answer overrules the hint", async () => {
   assert.equal(await play(true, [no, accepted, yes]), "ready READ elsewhere POINT accepted READ confirmed");
   assert.equal(await play(true, [denied]), "ready READ access-denied throws denied");
+});
+
+Deno.test("a start with an old hint sends the change as a precaution, but only if its read gets no answer", async () => {
+  const start = (...answers) => play(true, answers, { isHintOld: true });
+  assert.equal(await start(yes), "ready READ confirmed");
+  assert.equal(await start(denied), "ready READ access-denied throws denied");
+  assert.equal(await start(hangs, accepted, throttled), "ready READ POINT accepted READ");
+  assert.equal(await start(throttled, denied, yes), "ready READ POINT READ confirmed");
+  assert.equal(
+    await start(throttled, denied, no, denied),
+    "ready READ POINT READ elsewhere POINT access-denied throws denied",
+  );
+  // The other servers have to learn that this change may still take effect.
+  assert.equal(await start(hangs, hangs, hangs), "ready READ POINT endpoint-silent READ");
 });
 
 Deno.test("an accepted change needs no read, an unanswered one is repeated, and a refused one is not", async () => {
