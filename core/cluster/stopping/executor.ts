@@ -59,7 +59,7 @@ export type StopStep =
   | { do: "kill-members" }
   /** The same, but fails unless all have exited. */
   | { do: "reap-members" }
-  /** Waits until the kernel confirms that the processes are paused. */
+  /** Checks that the pause is in force. */
   | { do: "confirm-freeze" }
   /** Watches the pause, without a timeout. Fails with the reason when the pause has to end. */
   | { do: "hold" };

@@ -2,13 +2,13 @@
  * Pauses, resumes and kills a cgroup (version 2) and its descendants, through the kernel's cgroup freezer. A cgroup
  * that does not exist counts as empty.
  *
- * **When a freeze is confirmed.** Before the write to `cgroup.freeze` returns, the kernel has set a trap on every
- * thread (`cgroup_freeze_task` in kernel/cgroup/freezer.c), and later children inherit it. A thread hits the trap on
- * its way back to user mode, where it would also handle a SIGKILL. So a thread that is seen asleep even once after the
- * write executes no further instruction of its program. Like a killed thread, it may complete its current system call,
- * but can't report the result. This matters when storage I/O is suspended: a thread that waits for I/O does not reach
- * the trap, and `cgroup.events` never shows `frozen 1`. That line is only a shortcut, and only for a cgroup without
- * children: for a parent, the kernel sets it when either its own threads or its children are frozen.
+ * **When a freeze takes effect.** Before the write to `cgroup.freeze` returns, the kernel has set a trap on every
+ * thread, and interrupted those that run (`cgroup_freeze_task` in kernel/cgroup/freezer.c). Later children inherit the
+ * trap. A SIGKILL is delivered by the same means (`signal_wake_up`), and handled at the same place: on the way back to
+ * user mode. So like a killed thread, this one may complete its current system call, but can't report the result.
+ *
+ * Nothing waits for the threads to reach the trap, because a kill would not stop them sooner. One that waits for I/O,
+ * for memory or for a processor can take any time, and until then `cgroup.events` does not show `frozen 1`.
  *
  * **Why a freeze lasts.** Systemd may thaw a unit's cgroup before it stops, restarts or reloads the unit. A process is
  * frozen while its cgroup or any ancestor is, and stays frozen when it moves between two frozen cgroups. So
@@ -25,15 +25,12 @@
  * @module
  */
 import { basename, dirname, join } from "node:path";
-import { delay } from "../../base/deadline.ts";
 
 /** The name of the child that holds paused processes. */
 const PAUSED_CHILD = "baton-paused";
-const [CONFIRM_POLL_MS, KILL_POLL_MS] = [2, 0.5];
+const KILL_POLL_MS = 0.5;
 const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
-/**
- * The number of threads or processes handled per turn of the event loop. One turn for each would be slow under load.
- */
+/** The number of processes moved per turn of the event loop. One turn for each would be slow under load. */
 const BATCH = 32;
 /** The maximum number of passes over the process list, to which a fork in progress can still add a process. */
 const ROUNDS = 4;
@@ -68,23 +65,11 @@ export function processesOf(cgroup: string): number[] {
   return tree(cgroup).flatMap((one) => ids(one, "cgroup.procs"));
 }
 
-/** Resolves once no thread can run its program. Throws if the cgroup was thawed. */
-export async function confirmFrozen(cgroup: string, signal: AbortSignal): Promise<void> {
-  const all = tree(cgroup);
-  const isReported = () => all.length === 1 && isReportedFrozen(cgroup);
-  const waiting = all.flatMap((one) => ids(one, "cgroup.threads"));
-  while (waiting.length > 0 && !isReported()) {
-    waiting.push(...waiting.splice(0, BATCH).filter(isRunnable));
-    if (waiting.length > 0) await delay(CONFIRM_POLL_MS, signal);
-  }
+/** Throws if a cgroup whose freeze was requested has been thawed since. */
+export function assertFrozen(cgroup: string): void {
   if (!isFrozen(cgroup) && isPopulated(cgroup)) {
     throw new Error(`another program unfroze the cgroup of ${basename(cgroup)}`);
   }
-}
-
-function isRunnable(thread: number): boolean {
-  // Unlike `stat`, this file does not wait for a thread that is blocked in `execve`.
-  return /^State:\s+R/m.test(unlessGone(() => Deno.readTextFileSync(`/proc/${thread}/status`)) ?? "");
 }
 
 /** Moves the processes of a frozen cgroup into frozen children. */
@@ -161,7 +146,7 @@ function killOnceFrozen(cgroup: string, byMs: number): boolean {
   return isFrozen(cgroup) || !isPopulated(cgroup);
 }
 
-/** Reliable only for a cgroup without children. */
+/** Reliable only without children: a parent shows this when either its own threads or its children are frozen. */
 function isReportedFrozen(cgroup: string): boolean {
   return read(cgroup, "cgroup.events").includes("frozen 1");
 }

@@ -72,8 +72,8 @@ export class ProgramFence implements ServiceFence {
     this.#frozen.forEach(freezer.freeze);
   }
 
-  async confirm(signal: AbortSignal): Promise<void> {
-    for (const cgroup of this.#frozen) await freezer.confirmFrozen(cgroup, signal);
+  confirm(): Promise<void> {
+    return Promise.try(() => this.#frozen.forEach(freezer.assertFrozen));
   }
 
   async hold(signal: AbortSignal): Promise<string> {

@@ -231,13 +231,17 @@ export class UnitFence implements ServiceFence {
     this.#ran = this.#expendable.filter((unit) => isMeantToRun(unit) && !hasEnded(unit)).map(({ Id }) => Id);
   }
 
-  async confirm(signal: AbortSignal): Promise<void> {
-    for (const unit of this.#all) {
-      await freezer.confirmFrozen(unit.cgroup, signal).catch((error) => {
-        if (signal.aborted || !this.#killAlone(unit)) throw error;
-      });
-    }
-    if (this.#fenced !== "paused") throw new Error("the service is not paused");
+  confirm(): Promise<void> {
+    return Promise.try(() => {
+      for (const unit of this.#all) {
+        try {
+          freezer.assertFrozen(unit.cgroup);
+        } catch (error) {
+          if (!this.#killAlone(unit)) throw error;
+        }
+      }
+      if (this.#fenced !== "paused") throw new Error("the service is not paused");
+    });
   }
 
   async hold(signal: AbortSignal): Promise<string> {
