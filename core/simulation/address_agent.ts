@@ -238,8 +238,6 @@ export class AddressAgent {
       const go = (leadsHere: boolean | undefined): void => {
         if (isOver || !this.#work.has(work)) return;
         isOver = true;
-        // The end of the wait aborts a precaution.
-        if (work.isChanging) this.#report(group, resource, { kind: "unanswered", failure: NO_ANSWER });
         if (leadsHere === undefined && mayAssume) return this.#end(work);
         this.#reportRead(group, resource, leadsHere);
         if (leadsHere) return this.#end(work);
@@ -247,8 +245,8 @@ export class AddressAgent {
         const delayMs = round > QUICK_ROUNDS ? TURN_INTERVAL_MS : round === 1 && !failure ? 0 : BACKOFF_MS * round;
         this.#after(delayMs, () => this.#attempt(work, false, round + 1));
       };
-      if (isAssumed && this.#isHintOld(group, resource)) this.#checkOldHint(work, go);
-      else this.#read(resource, go);
+      if (isAssumed && this.#isHintOld(group, resource)) return this.#checkOldHint(work, go);
+      this.#read(resource, go);
       if (mayAssume) this.#after(READ_PATIENCE_MS, () => go(undefined));
     };
     if (!this.#work.has(work)) return;
@@ -262,18 +260,41 @@ export class AddressAgent {
 
   /** Reads the address, and sends the change as a precaution if that takes long. */
   #checkOldHint(work: Work, done: (leadsHere: boolean | undefined) => void): void {
-    let isOver = false;
-    const go = (leadsHere: boolean | undefined): void => {
-      if (isOver || !this.#work.has(work)) return;
+    const { group, resource } = work;
+    let read: { leadsHere: boolean | undefined } | undefined, isOver = false;
+    let change: "none" | "sent" | "accepted" | "failed" = "none";
+    const isOpen = (): boolean => !isOver && this.#work.has(work);
+    const end = (leadsHere: boolean | undefined): void => {
+      if (!isOpen()) return;
       isOver = true;
-      if (leadsHere === undefined) this.#change(work, () => this.#read(work.resource, done));
-      else done(leadsHere);
+      // The end of the wait aborts the change.
+      if (work.isChanging) this.#report(group, resource, { kind: "unanswered", failure: NO_ANSWER });
+      work.isChanging = false;
+      done(leadsHere);
     };
-    this.#read(work.resource, go);
-    this.#after(PRECAUTION_AFTER_MS, () => go(undefined));
+    const advance = (): void => {
+      if (!isOpen() || !read || change === "sent") return;
+      if (change === "none" && read.leadsHere === undefined) send();
+      else if (change === "accepted" && !read.leadsHere) this.#read(resource, end);
+      else end(read.leadsHere);
+    };
+    const send = (): void => {
+      if (!isOpen() || change !== "none") return;
+      change = "sent";
+      this.#change(work, (failure) => {
+        change = failure ? "failed" : "accepted";
+        advance();
+      }, isOpen);
+    };
+    this.#read(resource, (leadsHere) => {
+      read = { leadsHere };
+      advance();
+    });
+    this.#after(PRECAUTION_AFTER_MS, send);
+    this.#after(READ_PATIENCE_MS, () => end(change === "accepted" ? undefined : read?.leadsHere));
   }
 
-  #change(work: Work, done: (failure?: Failure) => void): void {
+  #change(work: Work, done: (failure?: Failure) => void, isAwaited = (): boolean => this.#work.has(work)): void {
     const { group, resource } = work;
     if (!this.#isLeased(group)) return this.#after(0, () => done(NO_LEASE));
     const succeeded = this.recordCall(group);
@@ -282,7 +303,7 @@ export class AddressAgent {
       this.machine,
       resource,
       this.#whileRunning((problem) => {
-        if (!this.#work.has(work)) return;
+        if (!isAwaited()) return;
         work.isChanging = false;
         const failure = work.latest = problem === undefined ? undefined : failureOf(problem);
         if (!failure) succeeded();

@@ -168,6 +168,7 @@ async function writeRecord(
     api: "Route 53",
     isRepair,
     // Each attempt first reads the record, so that a change whose response was lost is not made twice.
+    readsFirst: true,
     async point(signal) {
       const found = await findRecord({ ...context, signal });
       if (isAsWanted(found, wanted)) log.info(`${recordLabel(wanted)} is already ${wanted.values[0]}`);

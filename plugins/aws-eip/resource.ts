@@ -106,10 +106,13 @@ async function associate(context: PluginContext<AwsEipOptions>, { isRepair = fal
       ownAssociationsOf(context).set(options.allocation, association);
     },
     async read(within) {
+      const own = ownAssociationsOf(context), before = own.get(options.allocation);
       const eip = await ec2.elasticIp(options.allocation, { signal: within });
       if (!isInPlace(eip, options)) return false;
-      // Also recorded after a call whose response was lost.
-      if (eip.associationId !== undefined) ownAssociationsOf(context).set(options.allocation, eip.associationId);
+      // Also recorded after a call whose response was lost. A call that has ended during the read is newer.
+      if (eip.associationId !== undefined && own.get(options.allocation) === before) {
+        own.set(options.allocation, eip.associationId);
+      }
       log.info(`${eip.publicIp} is associated with ${options.eni} (${eip.associationId})`);
       return true;
     },

@@ -6,7 +6,7 @@
  * @module
  */
 import { isPermanent } from "../../core/aws/failure.ts";
-import { elapsed, remainingMs, withDeadline } from "../../core/base/deadline.ts";
+import { atMost, elapsed, remainingMs, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type CloudAddress, gotNoAnswer } from "../../core/plugin/cloud_address.ts";
 import type { ActivateContext, DeactivateContext, PluginContext } from "../../core/plugin/contract.ts";
@@ -29,6 +29,8 @@ export interface CloudChange {
   api: "EC2" | "Route 53";
   /** A repair always sends the change, because the agent orders one only if it doubts the hint. */
   isRepair?: boolean;
+  /** True if `point` begins with a read, so that it is of no use while reads get no answer. */
+  readsFirst?: boolean;
   /**
    * Does what must precede the change, such as adding the address locally. With `isKnown`, the address has led here
    * before, so this must need no answer from AWS.
@@ -120,7 +122,7 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
   // Without an agent, nothing would confirm the address later.
   const mayAssume = progress.isAssumed && address !== undefined;
   const read = (within: AbortSignal): Promise<boolean> =>
-    mayAssume && !progress.isAccepted && address.isHintOld
+    mayAssume && !progress.isAccepted && address.isHintOld && !change.readsFirst
       ? checkOldHint(address, change, within)
       : change.read(within);
   const leadsHere = await (mayAssume ? briefly(signal, read) : read(signal)).catch((error) => {
@@ -139,25 +141,27 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
  * because one that gets no answer may take effect after a later failover.
  */
 async function checkOldHint(address: CloudAddress, change: CloudChange, signal: AbortSignal): Promise<boolean> {
-  const leadsHere = await briefly(signal, change.read, PRECAUTION_AFTER_MS);
-  if (leadsHere !== undefined) return leadsHere;
+  const reading = change.read(signal);
+  const isAnswered = reading.then(() => true, isPermanent);
+  if (await atMost(PRECAUTION_AFTER_MS, isAnswered) && await isAnswered) return await reading;
   try {
     await change.point(signal);
-    address.report("accepted");
   } catch (error) {
     // A refusal matters only if the read shows another target. The change is then sent again.
     if (gotNoAnswer(error)) address.failed(error);
+    return await reading;
   }
-  return await change.read(signal);
+  address.report("accepted");
+  // Any other result may be older than the change.
+  return await reading.catch(() => false) || await change.read(signal);
 }
 
 /** Runs a read that a start can do without. Resolves with undefined if AWS does not answer soon. */
 export async function briefly<T>(
   signal: AbortSignal,
   read: (signal: AbortSignal) => Promise<T>,
-  patienceMs = READ_PATIENCE_MS,
 ): Promise<T | undefined> {
-  const ms = Math.min(patienceMs, (remainingMs(signal) ?? Infinity) / 2);
+  const ms = Math.min(READ_PATIENCE_MS, (remainingMs(signal) ?? Infinity) / 2);
   return await withDeadline(signal, ms, (within) =>
     read(within).catch((error) => {
       if (signal.aborted || (!within.aborted && isPermanent(error))) throw error;

@@ -1,5 +1,6 @@
 /** The mechanism that moves all cloud addresses, as the agent sees it. */
 import assert from "node:assert/strict";
+import { delay } from "../../../core/base/deadline.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { pointHere, staysInCloud } from "../../../plugins/lib/cloud_address.ts";
 
@@ -12,10 +13,11 @@ const hangs = (signal) =>
     if (signal.aborted) fail();
     signal.addEventListener("abort", fail);
   });
+const slowly = (answer) => (signal) => delay(400, signal).then(answer);
 const log = { debug() {}, info() {}, warn() {} };
 
 /** Plays the answers in order, and returns the calls and reports. */
-async function play(leadsHere, answers, { isRepair, isHintOld, ...more } = {}) {
+async function play(leadsHere, answers, { isRepair, isHintOld, readsFirst, ...more } = {}) {
   const events = [];
   const call = (name) => (signal) => {
     events.push(name);
@@ -30,7 +32,7 @@ async function play(leadsHere, answers, { isRepair, isHintOld, ...more } = {}) {
   };
   await pointHere(
     { signal: new AbortController().signal, log, memory: new Map(), cloudAddress, ...more },
-    { what: "it", api: "EC2", isRepair, point: call("POINT"), read: call("READ") },
+    { what: "it", api: "EC2", isRepair, readsFirst, point: call("POINT"), read: call("READ") },
   ).catch(({ message }) => events.push(`throws ${message}`));
   return events.join(" ");
 }
@@ -46,18 +48,23 @@ Deno.test("AWS's answer overrules the hint", async () => {
   assert.equal(await play(true, [denied]), "ready READ access-denied throws denied");
 });
 
-Deno.test("a start with an old hint sends the change as a precaution, but only if its read gets no answer", async () => {
+Deno.test("a start with an old hint sends the change as a precaution, but only if its read takes long", async () => {
   const start = (...answers) => play(true, answers, { isHintOld: true });
   assert.equal(await start(yes), "ready READ confirmed");
   assert.equal(await start(denied), "ready READ access-denied throws denied");
-  assert.equal(await start(hangs, accepted, throttled), "ready READ POINT accepted READ");
-  assert.equal(await start(throttled, denied, yes), "ready READ POINT READ confirmed");
-  assert.equal(
-    await start(throttled, denied, no, denied),
-    "ready READ POINT READ elsewhere POINT access-denied throws denied",
-  );
-  // The other servers have to learn that this change may still take effect.
-  assert.equal(await start(hangs, hangs, hangs), "ready READ POINT endpoint-silent READ");
+  assert.equal(await start(throttled, accepted, throttled), "ready READ POINT accepted READ");
+  assert.equal(await start(slowly(yes), denied), "ready READ POINT confirmed");
+  // That read may be older than the change.
+  assert.equal(await start(slowly(no), accepted, yes), "ready READ POINT accepted READ confirmed");
+  assert.equal(await play(true, [throttled], { isHintOld: true, readsFirst: true }), "ready READ");
+});
+
+Deno.test("a precaution that hangs is reported, and does not hide what a slow read shows", async () => {
+  const start = (...answers) => play(true, answers, { isHintOld: true });
+  assert.deepEqual(await Promise.all([start(hangs, hangs), start(slowly(no), hangs, denied)]), [
+    "ready READ POINT endpoint-silent",
+    "ready READ POINT endpoint-silent elsewhere POINT access-denied throws denied",
+  ]);
 });
 
 Deno.test("an accepted change needs no read, an unanswered one is repeated, and a refused one is not", async () => {
