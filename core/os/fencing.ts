@@ -41,7 +41,7 @@ export interface ServiceFence {
   refresh(stage: "starting" | "running", signal: AbortSignal): Promise<void>;
   /** Sets the bar and starts to pause the processes. Idempotent. Throws if that fails. */
   freeze(): void;
-  /** Resolves once no process of the service can run. If this rejects or is late, the caller must kill. */
+  /** Checks that no process of the service can run its program. If this rejects or is late, the caller must kill. */
   confirm(signal: AbortSignal): Promise<void>;
   /**
    * Protects the pause from the service manager, and monitors it. Resolves with the reason why it must end, and rejects

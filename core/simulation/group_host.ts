@@ -40,7 +40,7 @@ const PROCESSES_BY_TRACKING: Readonly<Record<TrackingState, Processes>> = {
 
 /** The timeout of a stop without a deadline. */
 const STOP_TIMEOUT_MS = 1_800_000;
-/** The time until the cgroup freezer confirms a pause, and until the agent notices that a pause has to end. */
+/** The time until the agent confirms a pause, and until it notices that a pause has to end. */
 const [FREEZE_MS, NOTICE_MS] = [3, 10];
 /** A stop with `fitsLastAttempt` uses at most this share of the timeout of its last attempt. */
 const LAST_ATTEMPT_SHARE = 0.9;

@@ -272,7 +272,7 @@ export class GroupFacts {
     return this.state.emergency.fence !== null;
   }
 
-  /** True if the group is fenced, and not merely by a pause that the kernel has yet to confirm. */
+  /** True if the group is fenced, and not merely by a pause that the agent has yet to confirm. */
   get isFenceConfirmed(): boolean {
     return this.state.emergency.fence === "final" || this.pauseState?.isHeld === true;
   }

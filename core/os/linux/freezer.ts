@@ -5,10 +5,11 @@
  * **When a freeze takes effect.** Before the write to `cgroup.freeze` returns, the kernel has set a trap on every
  * thread, and interrupted those that run (`cgroup_freeze_task` in kernel/cgroup/freezer.c). Later children inherit the
  * trap. A SIGKILL is delivered by the same means (`signal_wake_up`), and handled at the same place: on the way back to
- * user mode. So like a killed thread, this one may complete its current system call, but can't report the result.
+ * user mode. A kill cuts some long system calls short and a freeze does not, but neither lets the thread report the
+ * result, and neither recalls what it has already written to a cache.
  *
- * Nothing waits for the threads to reach the trap, because a kill would not stop them sooner. One that waits for I/O,
- * for memory or for a processor can take any time, and until then `cgroup.events` does not show `frozen 1`.
+ * So nothing waits for the threads to reach the trap. One that waits for I/O, for memory or for a processor can take any
+ * time, and until then `cgroup.events` does not show `frozen 1`.
  *
  * **Why a freeze lasts.** Systemd may thaw a unit's cgroup before it stops, restarts or reloads the unit. A process is
  * frozen while its cgroup or any ancestor is, and stays frozen when it moves between two frozen cgroups. So
