@@ -4,6 +4,7 @@ import { type Sandbox, startSandbox, vipTopology } from "../../../../sandbox/mod
 import { faultOf } from "../../aws/helpers.ts";
 import { withEnv } from "../variables.ts";
 import { Stopwatch } from "../../../unit/stopwatch.ts";
+import { until } from "../../../kit/wait.ts";
 import { wordingOf } from "../../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -70,7 +71,9 @@ Deno.test("a silent metadata service fails at the deadline and an absent one at 
     assert.match(absent.message, /failed for meta-data\/instance-id/);
     await wording(t, absent.remedy);
     sandbox.imds("server1").mode = "normal";
-    assert.equal(await imds.instanceId({ signal }), topology.servers[0]!.instanceId, "failures are not cached");
+    // A busy machine may miss this client's short deadline.
+    const id = await until("failures are not cached", () => imds.instanceId({ signal }).catch(() => undefined));
+    assert.equal(id, topology.servers[0]!.instanceId);
   }));
 
 Deno.test("retries against a failing metadata service are delayed", () =>

@@ -95,9 +95,10 @@ Deno.test("a credential_process that hangs is started only once", () =>
       await writeProcess(dir, "TWO", "echo run >>runs; while [ -e config ] && [ ! -e go ]; do sleep 0.1; done");
       // Each call waits for as long as the interval between two reloads.
       for (let call = 0; call < 3; call++) await assert.rejects(get(), { symptom: "credentials-invalid" });
+      // Once it has ended, a call that was signed with the old key may start it again.
+      assert.equal(await until("it runs", () => Deno.readTextFile(`${dir}/runs`).catch(() => "")), "run\n");
       await Deno.writeTextFile(`${dir}/go`, "");
       await until("the new key is used", () => succeeds(get()));
-      assert.equal(await Deno.readTextFile(`${dir}/runs`), "run\n");
     });
   }));
 

@@ -29,6 +29,7 @@ import { until } from "../../../kit/wait.ts";
 import { Machine as OwnMachine, startOwnAgent, withAgents } from "../../agent/own_agents.ts";
 
 const SELF = "server1";
+const USER_KEY = { AWS_ACCESS_KEY_ID: "AKIAMOCK", AWS_SECRET_ACCESS_KEY: "mock" };
 /** Far longer than any wait should take. */
 const WAIT_TIMEOUT_MS = 120_000;
 
@@ -63,6 +64,8 @@ export interface GuideSetting {
   env?: Record<string, string>;
   /** Shortens the AWS timeout. Otherwise it is long, so that a busy machine cannot turn another error into a timeout. */
   expectsTimeout?: true;
+  /** Takes the credentials from the role. Otherwise there is a key, because the SDK waits only a second for a role's. */
+  usesRole?: true;
   /** Before the agent starts. */
   prepare?: (bench: Pick<GuideBench, "sandbox" | "machine">) => void;
 }
@@ -107,7 +110,7 @@ function group(name: string, options: string, monitor: string): string {
 export function onGuide(setting: GuideSetting, work: (bench: GuideBench) => Promise<void>): Promise<void> {
   return withAgents(async (dir) => {
     const sandbox = await startSandbox(setting.topology);
-    const restore = setEnv({ ...sandbox.env(SELF), ...setting.env });
+    const restore = setEnv({ ...sandbox.env(SELF), ...!setting.usesRole && USER_KEY, ...setting.env });
     let agent: Agent | undefined;
     try {
       const [self] = setting.topology.servers;

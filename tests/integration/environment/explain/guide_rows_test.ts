@@ -25,7 +25,10 @@ const silent: Partial<GuideSetting> = {
   expectsTimeout: true,
   prepare: ({ sandbox }) => void sandbox.faults.add({ kind: "hang" }),
 };
-const noRole: GuideSetting["prepare"] = ({ sandbox }) => sandbox.region.instances.forEach((one) => one.role = "");
+const noRole: Partial<GuideSetting> = {
+  usesRole: true,
+  prepare: ({ sandbox }) => sandbox.region.instances.forEach((one) => one.role = ""),
+};
 /** A search path without any program. */
 const NO_PROGRAMS = "/nonexistent-folder-without-programs";
 
@@ -44,7 +47,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   }],
   "vip-5": [
     {
-      setting: { ...vip(), prepare: noRole },
+      setting: { ...vip(), ...noRole },
       name: "awsvip1",
       message: /\(5 : .*CredentialsProviderError/,
     },
@@ -62,6 +65,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       setting: {
         ...vip(),
         env: { AWS_REGION: "", AWS_DEFAULT_REGION: "" },
+        usesRole: true,
         prepare: ({ sandbox }) => sandbox.imds("server1").mode = "unreachable",
       },
       name: "awsvip1",
@@ -130,7 +134,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   }],
   "eip-5": [
     {
-      setting: { ...eip(), prepare: noRole },
+      setting: { ...eip(), ...noRole },
       name: "awseip1",
       message: /\(5 : .*CredentialsProviderError/,
     },
@@ -166,7 +170,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   }],
   "az-5": [
     {
-      setting: { ...az("ap-northeast-1a"), prepare: noRole },
+      setting: { ...az("ap-northeast-1a"), ...noRole },
       name: "awsazw1",
       message: /\(105 : .*CredentialsProviderError/,
     },
@@ -227,10 +231,13 @@ Deno.test("guide, chapter 7, python and eip-99: AWS calls need no external progr
   }));
 
 Deno.test("guide, chapter 7, language: a role works whatever the language of the system is", () =>
-  onGuide({ ...az("ap-northeast-1a"), env: { LANG: "ja_JP.UTF-8", LC_ALL: "ja_JP.UTF-8" } }, async (bench) => {
-    await bench.until("the zone is normal", () => bench.status().view.monitors[0]?.status === "normal");
-    assert.match(bench.explain("awsazw1"), /State: normal on server1/);
-  }));
+  onGuide(
+    { ...az("ap-northeast-1a"), usesRole: true, env: { LANG: "ja_JP.UTF-8", LC_ALL: "ja_JP.UTF-8" } },
+    async (bench) => {
+      await bench.until("the zone is normal", () => bench.status().view.monitors[0]?.status === "normal");
+      assert.match(bench.explain("awsazw1"), /State: normal on server1/);
+    },
+  ));
 
 Deno.test("guide, chapter 7, installer: there is none, and one executable serves every language", async () => {
   const main = new URL("../../../../main.ts", import.meta.url).pathname;
