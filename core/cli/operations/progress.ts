@@ -255,13 +255,7 @@ export function drainProgress({ servers, groups, votes }: DescribedView, name: s
       : { is: "in progress", text, brief: brief ?? text, ...advanceOf(groups) };
   }
   // An unreachable server may keep running a group with the witness's vote, or until its lease expires.
-  const held = groups.filter(({ carrier: activeServer, known, intent, voteRecord: { holder, released }, servers }) =>
-    server.status !== "online" && servers.some((one) => one.name === name) &&
-    (activeServer === null
-      ? !known || (intent.run && holder === name && !released)
-      // The group may only be paused here, and have been taken over.
-      : !votes.quorum && !servers.some(({ status }) => status === "online"))
-  );
+  const held = groups.filter((group) => server.status !== "online" && mayRunUnseenOn(name, group, votes.quorum));
   if (held.length > 0) {
     return {
       is: "in progress",
@@ -276,6 +270,17 @@ export function drainProgress({ servers, groups, votes }: DescribedView, name: s
   const down = groups.filter(({ carrier: activeServer, intent }) => activeServer === null && intent.run);
   const nowhere = down.map((group) => `${group.name} is down: ${(group.waiting ?? group.why).text}\n`).join("");
   return { is: "done", text: `${nowhere}${name} is drained: it runs no groups` };
+}
+
+/** Returns whether a server that is unreachable may run the group. */
+function mayRunUnseenOn(name: string, group: DescribedGroup, hasQuorum: boolean): boolean {
+  const { carrier: activeServer, known, intent, voteRecord: { holder, released }, servers } = group;
+  if (!servers.some((one) => one.name === name) || servers.some(({ status }) => status === "online")) return false;
+  const hasVote = holder === name && !released;
+  if (activeServer === null) return !known || (intent.run && hasVote);
+  // The server that seems active may only be self-fencing, and have been replaced. A quorum alone does not rule that out.
+  const hasLostLease = mayBeActive(group.status) && group.leaseLeftMs === null && !group.blocked;
+  return !hasQuorum || hasVote || hasLostLease || group.paused !== undefined;
 }
 
 /** Returns the short form of a drain's state; undefined if a group is held up by more than the order of the moves. */

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { drainProgress } from "../../../core/cli/operations/progress.ts";
+import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { describeView } from "../../../core/messages/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
+import { isolate } from "../../sim/trials.ts";
 import { wordingOf } from "../../kit/wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -75,3 +77,27 @@ Deno.test("drain: a server whose group has lost its lease does not call an unrea
   group.servers[0].status = "offline-pending";
   assert.match(drainProgress(view, "server2", false).text, /server2 is unreachable, and may still run failover1/);
 });
+
+for (const maxPauseMs of [60_000, 0]) {
+  Deno.test(`drain: a replaced server that regains only the witness waits for its successor (pause ${maxPauseMs})`, () => {
+    const spec = clusterOf("two-and-witness", 1, { timing: TIMING_PRESETS.standard });
+    const groups = spec.groups.map((group) => ({ ...group, endsAtOnce: true as const, maxPauseMs }));
+    const world = new World({ ...spec, killStopMs: 680, groups }, 1);
+    const server = world.machine("server1");
+    const progressNow = () => drainProgress(describeView(server.engine!.view()), "server2", true);
+    world.startAll();
+    world.run(30_000);
+    isolate(world, server);
+    world.run(15_000);
+    server.deliver({ type: "operator", request: { op: "drain", server: "server2", force: false, by: "alice" } });
+    world.witness.setReachable("server1", true);
+    for (let ms = 0; ms < 8_000; ms += 5) {
+      world.run(5);
+      assert.deepEqual(world.online("failover1"), ["server2"]);
+      assert.match(progressNow().text, /server2 is unreachable, and may still run failover1/, `after ${ms} ms`);
+    }
+    world.heal();
+    world.run(30_000);
+    assert.deepEqual([progressNow().is, world.online("failover1")], ["done", ["server1"]]);
+  });
+}
