@@ -275,7 +275,7 @@ export class AddressAgent {
     const advance = (): void => {
       if (!isOpen() || !read || change === "sent") return;
       if (change === "none" && read.leadsHere === undefined) send();
-      else if (change === "accepted" && !read.leadsHere) this.#read(resource, end);
+      else if (read.leadsHere === undefined || (change === "accepted" && !read.leadsHere)) this.#read(resource, end);
       else end(read.leadsHere);
     };
     const send = (): void => {

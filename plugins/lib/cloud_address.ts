@@ -29,7 +29,7 @@ export interface CloudChange {
   api: "EC2" | "Route 53";
   /** A repair always sends the change, because the agent orders one only if it doubts the hint. */
   isRepair?: boolean;
-  /** True if `point` begins with a read, so that it is of no use while reads get no answer. */
+  /** True if `point` begins with a read, so that it is of no use while another read hangs. */
   readsFirst?: boolean;
   /**
    * Does what must precede the change, such as adding the address locally. With `isKnown`, the address has led here
@@ -122,7 +122,7 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
   // Without an agent, nothing would confirm the address later.
   const mayAssume = progress.isAssumed && address !== undefined;
   const read = (within: AbortSignal): Promise<boolean> =>
-    mayAssume && !progress.isAccepted && address.isHintOld && !change.readsFirst
+    mayAssume && !progress.isAccepted && address.isHintOld
       ? checkOldHint(address, change, within)
       : change.read(within);
   const leadsHere = await (mayAssume ? briefly(signal, read) : read(signal)).catch((error) => {
@@ -143,13 +143,15 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
 async function checkOldHint(address: CloudAddress, change: CloudChange, signal: AbortSignal): Promise<boolean> {
   const reading = change.read(signal);
   const isAnswered = reading.then(() => true, isPermanent);
-  if (await atMost(PRECAUTION_AFTER_MS, isAnswered) && await isAnswered) return await reading;
+  const hasEnded = change.readsFirst || await atMost(PRECAUTION_AFTER_MS, isAnswered);
+  if (hasEnded && await isAnswered) return await reading;
+  signal.throwIfAborted();
   try {
     await change.point(signal);
   } catch (error) {
     // A refusal matters only if the read shows another target. The change is then sent again.
     if (gotNoAnswer(error)) address.failed(error);
-    return await reading;
+    return await reading.catch(() => change.read(signal));
   }
   address.report("accepted");
   // Any other result may be older than the change.

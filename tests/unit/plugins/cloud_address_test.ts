@@ -56,13 +56,25 @@ Deno.test("a start with an old hint sends the change as a precaution, but only i
   assert.equal(await start(slowly(yes), denied), "ready READ POINT confirmed");
   // That read may be older than the change.
   assert.equal(await start(slowly(no), accepted, yes), "ready READ POINT accepted READ confirmed");
-  assert.equal(await play(true, [throttled], { isHintOld: true, readsFirst: true }), "ready READ");
+  assert.equal(
+    await start(throttled, throttled, no, accepted, yes),
+    "ready READ POINT throttled READ elsewhere POINT accepted READ confirmed",
+  );
+});
+
+Deno.test("a change that begins with a read is a precaution only after a read has failed", async () => {
+  const start = (...answers) => play(true, answers, { isHintOld: true, readsFirst: true });
+  assert.deepEqual(await Promise.all([start(slowly(yes)), start(hangs), start(throttled, accepted, yes)]), [
+    "ready READ confirmed",
+    "ready READ",
+    "ready READ POINT accepted READ confirmed",
+  ]);
 });
 
 Deno.test("a precaution that hangs is reported, and does not hide what a slow read shows", async () => {
   const start = (...answers) => play(true, answers, { isHintOld: true });
-  assert.deepEqual(await Promise.all([start(hangs, hangs), start(slowly(no), hangs, denied)]), [
-    "ready READ POINT endpoint-silent",
+  assert.deepEqual(await Promise.all([start(hangs, hangs, hangs), start(slowly(no), hangs, denied)]), [
+    "ready READ POINT endpoint-silent READ",
     "ready READ POINT endpoint-silent elsewhere POINT access-denied throws denied",
   ]);
 });
