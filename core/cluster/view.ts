@@ -552,7 +552,8 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   // The group's location is known if no server is absent, or if a majority rules out that an absent one runs it.
   const hasFullView = parts.votes.reachable().length >= local.majority && witnessedActiveServer(waiting) === null;
   const known = absentHolder.length === 0 &&
-    (absent.length === 0 || (hasFullView && !mayRunDespiteStop(parts, run, absent)));
+    (absent.length === 0 ||
+      (hasFullView && !mayRunDespiteStop(parts, run, absent) && !hasMissedTakeover(parts, run, absent)));
   const frozen = frozenView(parts, run);
   const blockedOn = local.pins.blockedOn(run.name);
   const apartFrom = (local.spec.exclusions ?? []).filter(({ groups }) => groups.includes(run.name))
@@ -622,6 +623,19 @@ function mayRunDespiteStop(
   // A block makes the voters wait for ever, and is reported as such.
   return peers.silentMs(holder) < waits.waitMs(name) || witness.refusal(name)?.kind === "witness-waits" ||
     (local.pins.blockedOn(name) !== holder && local.others.some(stillWaits));
+}
+
+/**
+ * Returns whether a reachable server still waits for an absent one that has won a later epoch. The local vote record
+ * adopts an epoch only from its holder, so it does not show that.
+ */
+function hasMissedTakeover({ local, voter, peers }: Parts, { name }: GroupRun, absent: readonly string[]): boolean {
+  return local.others.some((server) => {
+    const report = peers.isReachable(server) ? peers.groupReport(server, name) : undefined;
+    if (report?.open !== false) return false;
+    const { epoch, holder, released } = report.voteRecord;
+    return epoch > voter.voteRecord(name).epoch && !released && holder !== null && absent.includes(holder);
+  });
 }
 
 /** Returns the server whose lease at the witness keeps this one waiting; null if there is none. */

@@ -101,3 +101,21 @@ for (const maxPauseMs of [60_000, 0]) {
     assert.deepEqual([progressNow().is, world.online("failover1")], ["done", ["server1"]]);
   });
 }
+
+Deno.test("drain: a server that has missed a takeover waits for the unreachable server that the others name", () => {
+  const world = new World(clusterOf("three", 1, { timing: TIMING_PRESETS.standard }), 1);
+  const server = world.machine("server1");
+  const progressNow = () => drainProgress(describeView(server.engine!.view()), "server2", true);
+  world.startAll();
+  world.run(30_000);
+  server.crash();
+  world.run(20_000);
+  isolate(world, world.machine("server2"));
+  server.start();
+  world.run(1_000);
+  server.deliver({ type: "operator", request: { op: "drain", server: "server2", force: false, by: "alice" } });
+  assert.deepEqual(world.online("failover1"), ["server2"]);
+  for (; world.machine("server2").active("failover1"); world.run(5)) assert.equal(progressNow().is, "in progress");
+  world.run(20_000);
+  assert.equal(progressNow().is, "done");
+});
