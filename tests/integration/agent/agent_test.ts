@@ -51,7 +51,7 @@ async function startAgent(dir: string, server: string, yaml: string, instance?: 
     os,
   });
   const group = () => agent.view().view.groups[0]!;
-  return { agent, os, home, group };
+  return { server, agent, os, home, group };
 }
 
 /** A cluster whose group is a pair of scripts that log their calls. A marker file makes `stop` fail. */
@@ -96,19 +96,20 @@ Deno.test("two agents elect one active server, it leaves gracefully, the other t
       `quorum: { nat: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port} } }
 monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, interval: 1s, timeout: 900ms, retries: 9 } }`,
     );
-    const one = await startAgent(dir, "server1", yaml);
-    const two = await startAgent(dir, "server2", yaml);
+    const servers = [await startAgent(dir, "server1", yaml), await startAgent(dir, "server2", yaml)];
 
-    await until("server1 is online", () => one.group().status === "online");
+    // On a busy machine, the first server may yield because its disk is slow.
+    const one = await until("one is online", () => servers.find(({ group }) => group().status === "online"));
+    const two = servers.find((other) => other !== one)!;
     assert.equal(two.group().status, "offline");
-    await until("server2 sees it", () => two.group().carrier === "server1");
+    await until("the other sees it", () => two.group().carrier === one.server);
     assert.deepEqual([one.os.armed, two.os.armed], [1, 0]);
     await until("nat is reached", () => one.agent.view().tieBreakers[0]?.reached === true);
     const view = one.agent.view();
     assert.equal(view.view.votes.quorum, true);
     assert.ok(view.paths[0]!.silentMs! < 6_000);
     const files = two.agent.view().file!.others.map(({ server, digest }) => [server, digest]);
-    assert.deepEqual(files, [["server1", view.configDigest]]);
+    assert.deepEqual(files, [[one.server, view.configDigest]]);
     await until("the monitor has checked", () => one.agent.view().checks.port?.verdict.status === "normal");
 
     assert.match(
@@ -123,7 +124,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.equal(one.os.armed, 0);
     assert.equal(one.agent.request({ op: "leave", by: "test" })?.kind, "agent-stopping");
 
-    await until("server2 is online", () => two.group().status === "online");
+    await until("the other is online", () => two.group().status === "online");
     // A graceful handover: the standby did not have to wait for the detection time.
     const trace = two.agent.view().reasons.map(({ code }) => code);
     assert.equal(trace.findLast((code) => code === "peer-left" || code === "peer-silent"), "peer-left");
@@ -134,10 +135,10 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     const lines = await linesOf(dir);
     assert.deepEqual(lines.slice(0, 2).sort(), ["stop server1 sweep", "stop server2 sweep"]);
     assert.deepEqual(lines.slice(2), [
-      "start server1 start",
-      "stop server1 stop",
-      "start server2 failover",
-      "stop server2 stop",
+      `start ${one.server} start`,
+      `stop ${one.server} stop`,
+      `start ${two.server} failover`,
+      `stop ${two.server} stop`,
     ]);
     const journal = (await Deno.readTextFile(join(one.home, "state", "journal.jsonl"))).trim().split("\n");
     const codes = journal.map((line) => JSON.parse(line).code);
