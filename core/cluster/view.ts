@@ -186,8 +186,8 @@ export interface GroupView {
   /** The server on which the group is running, starting or stopping. */
   carrier: string | null;
   /**
-   * False if an unreachable server may be running the group: this server has no quorum, or the witness shows another
-   * active server. A `carrier` of null then does not mean that the group is down.
+   * False if an unreachable server may be running the group: this server has no quorum, or the witness or a peer shows
+   * another active server. A `carrier` of null then does not mean that the group is down.
    */
   known: boolean;
   /** The last known location of the group. Null if the present location is known, or if none was ever reported. */
