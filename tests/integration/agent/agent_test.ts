@@ -10,6 +10,7 @@ import { loadConfig } from "../../../core/config/load.ts";
 import type { MachineFacts } from "../../../core/os/os.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
+import { elected } from "./two_agents.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
@@ -96,11 +97,7 @@ Deno.test("two agents elect one active server, it leaves gracefully, the other t
       `quorum: { nat: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port} } }
 monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, interval: 1s, timeout: 900ms, retries: 9 } }`,
     );
-    const servers = [await startAgent(dir, "server1", yaml), await startAgent(dir, "server2", yaml)];
-
-    // On a busy machine, the first server may yield because its disk is slow.
-    const one = await until("one is online", () => servers.find(({ group }) => group().status === "online"));
-    const two = servers.find((other) => other !== one)!;
+    const [one, two] = await elected(await startAgent(dir, "server1", yaml), await startAgent(dir, "server2", yaml));
     assert.equal(two.group().status, "offline");
     await until("the other sees it", () => two.group().carrier === one.server);
     assert.deepEqual([one.os.armed, two.os.armed], [1, 0]);

@@ -9,6 +9,7 @@ import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { builtIns } from "../../../plugins/mod.ts";
+import { until } from "../../kit/wait.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
 
 /** A low-MTU path between two servers, which drops packets larger than `most` bytes. */
@@ -69,6 +70,13 @@ async function start(
     await agent.ended;
   };
   return { agent, write, stop };
+}
+
+/** Waits for the election, and returns the active server first. On a busy machine, server1 may yield for a slow disk. */
+export async function elected<T extends { agent: Agent }>(one: T, two: T): Promise<[active: T, standby: T]> {
+  const isActive = ({ agent }: T) => agent.view().view.groups[0]!.status === "online";
+  const active = await until("one server is active", () => [one, two].find(isActive));
+  return [active, active === one ? two : one];
 }
 
 /** Starts two servers and a tie-breaker that both reach. */

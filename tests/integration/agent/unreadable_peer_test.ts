@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
 import { sleep, until } from "../../kit/wait.ts";
-import { DETECTION_MS, pair, type Server } from "./two_agents.ts";
+import { DETECTION_MS, elected, pair, type Server } from "./two_agents.ts";
 
 /** Enough polls, 100 ms apart, to outlast the detection time. */
 const POLLS = 1.5 * DETECTION_MS / 100;
@@ -18,8 +18,8 @@ const keysOf = ({ agent }: Server) => agent.view().keys!;
 Deno.test("the key is rotated in a running cluster, server by server and in two steps, and no group moves", async () => {
   const [old, next] = [newKey(), newKey()];
   await pair([old, old], async (one, two) => {
-    await until("server1 is active", () => groupOf(one).status === "online");
-    const { epoch } = groupOf(one);
+    const [active] = await elected(one, two);
+    const { epoch } = groupOf(active);
     const lines = () => [one, two].flatMap(({ agent }) => agent.view().reasons);
     // On a busy machine the second server may start so late that the first one reports it as unreachable.
     const earlier = new Set(lines().map((line) => JSON.stringify(line)));
@@ -39,7 +39,7 @@ Deno.test("the key is rotated in a running cluster, server by server and in two 
     assert.deepEqual(keysOf(one).waiting, ["server2"]);
     await two.write(third);
     await until("nobody needs it any more", () => [one, two].every((each) => keysOf(each).accepted === 1));
-    assert.deepEqual([groupOf(one).status, groupOf(one).epoch], ["online", epoch], "no group has moved");
+    assert.deepEqual([groupOf(active).status, groupOf(active).epoch], ["online", epoch], "no group has moved");
     const codes = lines().filter((line) => !earlier.has(JSON.stringify(line))).map(({ code }) => code);
     for (const code of ["lease-lost", "peer-silent", "peer-unclear"]) assert.ok(!codes.includes(code as never), code);
   });
@@ -72,8 +72,8 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
     assert.match(found[0]!.message, /packets arrive from server2 but can't be used: .*a different key/);
     await two.write(ours);
-    await until("server1 is active", () => groupOf(one).status === "online");
-    assert.equal(unclear(one), undefined);
+    const [active] = await elected(one, two);
+    assert.equal(unclear(active), undefined);
   });
 });
 
@@ -90,15 +90,15 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
     assert.match(JSON.stringify(groupOf(one).waiting), /"kind":"vote-forgotten","unheard":\["server2"\]/);
     assert.match(problemsText(one), /baton explain server2/);
     most = Infinity;
-    await until("server1 is active", () => groupOf(one).status === "online");
+    const [active, standby] = await elected(one, two);
     // Now that they have communicated, the active server keeps the group, and the standby does not start it.
-    const { epoch } = groupOf(one);
+    const { epoch } = groupOf(active);
     most = 548;
     await until("both know it again", () => unclear(one)?.cause === "size" && unclear(two)?.cause === "size");
     for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
-      assert.equal(groupOf(two).status, "offline");
+      assert.equal(groupOf(standby).status, "offline");
     }
-    assert.equal(groupOf(one).epoch, epoch);
+    assert.equal(groupOf(active).epoch, epoch);
   }, { most: () => most });
 });

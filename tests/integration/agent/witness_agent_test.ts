@@ -4,6 +4,7 @@ import { readRecord } from "../../../core/agent/votes/witness_record.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
+import { elected } from "./two_agents.ts";
 import type { WitnessPlugin } from "../../../core/plugin/contract.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
@@ -81,19 +82,18 @@ groups:
         keys: new KeyRing([KEY]),
         os,
       });
-      return { agent, group: () => agent.view().view.groups[0]! };
+      return { name: server, agent, group: () => agent.view().view.groups[0]! };
     };
-    const one = await start("server1");
-    const two = await start("server2");
+    const [one, two] = await elected(await start("server1"), await start("server2"));
     const agents = [one.agent, two.agent];
-    await until("server1 is online", () => one.group().status === "online");
     await until("both reach the witness", () => agents.every((agent) => agent.view().witness?.reached === true));
     assert.equal(store.prepared, 2);
     const { name, type, message, latencyMs } = two.agent.view().witness!;
     assert.deepEqual([name, type, message], ["store", "memory", "responded"]);
     assert.ok(latencyMs !== null && latencyMs >= 0);
 
-    const heard = () => two.agent.view().view.servers[0]!.obstacles?.map(({ kind }) => kind).join();
+    const heard = () =>
+      two.agent.view().view.servers.find(({ name }) => name === one.name)!.obstacles?.map(({ kind }) => kind).join();
     store.full = true;
     const { own } = await one.agent.api.preflight(false);
     assert.deepEqual([own!.findings[0]!.status, own!.findings[0]!.message], ["error", "the store is full"]);
@@ -105,9 +105,9 @@ groups:
 
     one.agent.abandon("the test ends it");
     await one.agent.ended;
-    await until("server2 is online", () => two.group().status === "online");
+    await until("the standby is online", () => two.group().status === "online");
     const read = readRecord(store.records.get("c/failover1")?.text ?? "");
-    assert.ok("record" in read && read.record.holder === "server2", JSON.stringify(read));
+    assert.ok("record" in read && read.record.holder === two.name, JSON.stringify(read));
 
     store.down = true;
     await until("the witness is lost", () => two.agent.view().witness?.reached === false);
