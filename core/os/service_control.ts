@@ -55,6 +55,11 @@ export interface ServiceControl extends Fencing {
    */
   serviceMembers?(service: string, signal: AbortSignal): Promise<string[]>;
   /**
+   * Returns the IDs of such processes without a query to the service manager, so a part that is new since the latest one
+   * is missing. Returns none if a known part has started or stopped since then.
+   */
+  knownServicePids?(service: string): Promise<number[]>;
+  /**
    * Returns the IDs of the process that a service shares with others, and of its children. They show whether the
    * service works, but are not its own. Windows only.
    */

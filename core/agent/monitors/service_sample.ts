@@ -44,7 +44,7 @@ export interface Sample {
 
 /** The parts of the agent that sampling uses. */
 export interface SampleParts {
-  os: Pick<Os, "marked" | "serviceMembers" | "sharedHostOf">;
+  os: Pick<Os, "marked" | "serviceMembers" | "knownServicePids" | "sharedHostOf">;
   server: string;
   groups: readonly GroupConfig[];
   markOf(group: string): string;
@@ -61,6 +61,8 @@ interface ServiceProcesses {
   isAbsent: boolean;
   /** True if some of them also work for other services. */
   isShared: boolean;
+  /** True if one of them was already seen to compete for the processors. */
+  isStarved: boolean;
 }
 
 type Watched = Pick<MonitorConfig, "checks" | "recovery">;
@@ -77,12 +79,14 @@ async function findProcesses(
   );
   const resources = group?.resources.filter(({ name }) => !("resource" in target) || name === target.resource) ?? [];
   const pids: number[] = [];
-  let [hasPrograms, hasUnit, isShared] = [false, false, false];
+  let [hasPrograms, hasUnit, isShared, isStarved] = [false, false, false, false];
   for (const resource of resources) {
     const { programs, occupies } = traitsOf(resource, server);
     if (occupies?.kind === "service") {
       hasUnit = true;
-      const own = (await os.serviceMembers?.(occupies.name, signal) ?? []).map(pidOf);
+      const starved = await pidsIfStarved(occupies.name, os, signal);
+      isStarved ||= starved !== undefined;
+      const own = starved ?? (await os.serviceMembers?.(occupies.name, signal) ?? []).map(pidOf);
       const host = own.length > 0 ? [] : await os.sharedHostOf?.(occupies.name, signal) ?? [];
       isShared ||= host.length > 0;
       pids.push(...own, ...host);
@@ -93,7 +97,23 @@ async function findProcesses(
       pids.push(...inside.length > 0 ? inside : (await os.marked(mark, signal)).map(pidOf));
     }
   }
-  return { group, pids, isShared, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+  return { group, pids, isShared, isStarved, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+}
+
+/**
+ * Returns the known processes of a unit that competes for the processors of a saturated machine, where starting
+ * `systemctl` can stall the agent for seconds. Any other unit needs the query: its timeout may be the only sign of an
+ * overload, as for a container, whose processes are not the unit's.
+ */
+async function pidsIfStarved(unit: string, os: SampleParts["os"], signal: AbortSignal): Promise<number[] | undefined> {
+  if (!os.knownServicePids || !await isSaturated()) return undefined;
+  const pids = await os.knownServicePids(unit);
+  // The newest processes serve the pending requests.
+  for (const pid of pids.toReversed()) {
+    signal.throwIfAborted();
+    if ((await threadStates(pid, signal)).includes("R")) return pids;
+  }
+  return undefined;
 }
 
 /** Returns whether a monitor's service certainly has no client. Never rejects. */
@@ -119,7 +139,7 @@ export async function sampleService(
     : undefined;
   const io = new Map<number, ProcessIo>(), waitIds: string[] = [];
   const saturated = pids.length > 0 && await isSaturated();
-  let [isBlocked, isStarved] = [false, false];
+  let [isBlocked, isStarved] = [false, found.isStarved];
   // One at a time, so that reads that hang can't use up the threads of the runtime.
   for (const pid of pids) {
     signal.throwIfAborted();

@@ -277,14 +277,13 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
-    const core = coreOf(await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal));
-    const extras = extraCgroupsOf(targetsOf(core));
-    for (const unit of workingUnits(core)) {
-      if ((await processesOfUnits([unit], extras)).length > 0) continue;
-      // A helper may have finished since the query.
-      if (unit === core[0] || unit.RemainAfterExit === "yes" || await mainProcessOf(unit) !== "ended") return [];
-    }
-    return await describeProcesses(await processesOfUnits(core, extras));
+    const family = await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal);
+    return await describeProcesses(await membersOf(coreOf(family)));
+  }
+
+  async knownServicePids(service: string): Promise<number[]> {
+    const core = coreOf(this.#families.get(service) ?? []);
+    return (await Promise.all(core.map(isUnchanged))).includes(false) ? [] : await membersOf(core);
   }
 
   async isServiceMasked(service: string): Promise<boolean> {
@@ -676,6 +675,17 @@ export class Systemd implements ServiceControl {
     for (const { Id } of lacking()) this.#unbarrable.add(Id);
     return family;
   }
+}
+
+/** Returns the processes of a family's core; none if a part that should have some has none. */
+async function membersOf(core: readonly Unit[]): Promise<number[]> {
+  const extras = extraCgroupsOf(targetsOf(core));
+  for (const unit of workingUnits(core)) {
+    if ((await processesOfUnits([unit], extras)).length > 0) continue;
+    // A helper may have finished since the query.
+    if (unit === core[0] || unit.RemainAfterExit === "yes" || await mainProcessOf(unit) !== "ended") return [];
+  }
+  return await processesOfUnits(core, extras);
 }
 
 /** Returns the health of a family, in which a unit counts as running while it is cut off from its container. */

@@ -4,6 +4,7 @@ import { readDeliveries } from "../../../core/agent/monitors/client_traffic.ts";
 import { sampleService } from "../../../core/agent/monitors/service_sample.ts";
 import { MARK_VARIABLE, marked, RESOURCE_VARIABLE } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
+import unit from "../../../plugins/service/resource.ts";
 import { until } from "../../kit/wait.ts";
 
 Deno.test("activity: a sample has the I/O of a resource, also of children that have ended", async () => {
@@ -46,6 +47,29 @@ Deno.test("activity: processes that saturate the machine are starved, and stoppe
     await until("starved processes", isStarved);
     for (const child of children) child.kill("SIGSTOP");
     await until("stopped processes", async () => !await isStarved());
+  } finally {
+    for (const child of children) child.kill("SIGKILL");
+    await Promise.all(children.map(({ status }) => status));
+  }
+});
+
+Deno.test("activity: the service manager is not queried for a unit that is starved, but for any other", async () => {
+  const spin = () => new Deno.Command("nice", { args: ["-n", "19", "sh", "-c", "while :; do :; done"] }).spawn();
+  const children = Array.from({ length: 2 * navigator.hardwareConcurrency + 3 }, spin);
+  const member = children[0]!;
+  const os = {
+    knownServicePids: () => Promise.resolve([member.pid]),
+    serviceMembers: () => Promise.reject(new Error("queried")),
+  };
+  const resources = [{ name: "db", group: "g", plugin: unit, options: new Map([["a", { service: "db" }]]) }];
+  const parts = { os, server: "a", groups: [{ name: "g", servers: ["a"], resources }] };
+  const outcome = () =>
+    sampleService({ checks: { group: "g", resource: "db" } }, parts, new AbortController().signal)
+      .then(({ isStarved, io }) => isStarved && io.has(member.pid) && "starved", ({ message }) => message);
+  try {
+    await until("a sample without a query", async () => await outcome() === "starved");
+    member.kill("SIGSTOP");
+    await until("a query", async () => await outcome() === "queried");
   } finally {
     for (const child of children) child.kill("SIGKILL");
     await Promise.all(children.map(({ status }) => status));

@@ -67,6 +67,15 @@ Deno.test("systemd: an administrator's work is distinguished from a crash", asyn
     ["work app", /^none$/],
   );
 
+  await calls(
+    "the known processes of a service are listed without systemctl, until the service changes",
+    ...does("activate app", "sh ln -s /bin/false /usr/local/sbin/systemctl"),
+    ["knownPids app", /^\d+$/],
+    ...does("sh /usr/bin/systemctl restart app"),
+    ["knownPids app", /^$/],
+    ...does("sh rm /usr/local/sbin/systemctl", "stop app"),
+  );
+
   await test.step("the agent waits for a job that hangs, and then cancels it", () =>
     withJournal(guest, async () => {
       await install(guests, guest, clusterFile([guest], GROUPS));

@@ -34,6 +34,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   switchKill: (name, signal) => asSwitch(name, systemd.killServiceCommand(name), signal),
   switchFence: (name) => Promise.resolve(Systemd.withoutAgent(fenceOf(name).file).adoptedFence?.kill()),
   members: (name, signal) => systemd.serviceMembers(name, signal),
+  knownPids: (name) => systemd.knownServicePids(name),
   boot: async (name, signal) => `by ${(await systemd.selfStarts(name, signal)).by}`,
   async health(name, signal) {
     const { state, unit, detail } = await systemd.serviceHealth(name, signal);
