@@ -61,17 +61,22 @@ interface ServiceProcesses {
   isAbsent: boolean;
   /** True if some of them also work for other services. */
   isShared: boolean;
-  /** True if one of them was already seen to compete for the processors. */
-  isStarved: boolean;
 }
+
+/** For each process that a sample has examined, whether one of its threads runs or waits for a processor. */
+type Runnable = Map<number, boolean>;
 
 type Watched = Pick<MonitorConfig, "checks" | "recovery">;
 
-/** Finds the processes of the resource that a monitor checks, or else those of its recovery target. */
+/**
+ * Finds the processes of the resource that a monitor checks, or else those of its recovery target. `runnable` is given
+ * on a saturated machine.
+ */
 async function findProcesses(
   { checks, recovery }: Watched,
   { os, server, groups, markOf }: SampleParts,
   signal: AbortSignal,
+  runnable?: Runnable,
 ): Promise<ServiceProcesses> {
   const target = checks ?? recovery.target;
   const group = groups.find(({ name, servers }) =>
@@ -79,13 +84,15 @@ async function findProcesses(
   );
   const resources = group?.resources.filter(({ name }) => !("resource" in target) || name === target.resource) ?? [];
   const pids: number[] = [];
-  let [hasPrograms, hasUnit, isShared, isStarved] = [false, false, false, false];
+  let [hasPrograms, hasUnit, isShared] = [false, false, false];
   for (const resource of resources) {
     const { programs, occupies } = traitsOf(resource, server);
     if (occupies?.kind === "service") {
       hasUnit = true;
-      const starved = await pidsIfStarved(occupies.name, os, signal);
-      isStarved ||= starved !== undefined;
+      // On a mirror, a wait for the disk would hide that the unit is starved.
+      const starved = runnable && !group?.mirrored
+        ? await pidsIfStarved(occupies.name, os, runnable, signal)
+        : undefined;
       const own = starved ?? (await os.serviceMembers?.(occupies.name, signal) ?? []).map(pidOf);
       const host = own.length > 0 ? [] : await os.sharedHostOf?.(occupies.name, signal) ?? [];
       isShared ||= host.length > 0;
@@ -97,7 +104,7 @@ async function findProcesses(
       pids.push(...inside.length > 0 ? inside : (await os.marked(mark, signal)).map(pidOf));
     }
   }
-  return { group, pids, isShared, isStarved, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+  return { group, pids, isShared, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
 }
 
 /**
@@ -105,13 +112,18 @@ async function findProcesses(
  * `systemctl` can stall the agent for seconds. Any other unit needs the query: its timeout may be the only sign of an
  * overload, as for a container, whose processes are not the unit's.
  */
-async function pidsIfStarved(unit: string, os: SampleParts["os"], signal: AbortSignal): Promise<number[] | undefined> {
-  if (!os.knownServicePids || !await isSaturated()) return undefined;
-  const pids = await os.knownServicePids(unit);
+async function pidsIfStarved(
+  unit: string,
+  os: SampleParts["os"],
+  runnable: Runnable,
+  signal: AbortSignal,
+): Promise<number[] | undefined> {
+  const pids = await os.knownServicePids?.(unit) ?? [];
   // The newest processes serve the pending requests.
   for (const pid of pids.toReversed()) {
     signal.throwIfAborted();
-    if ((await threadStates(pid, signal)).includes("R")) return pids;
+    runnable.set(pid, (await threadStates(pid, signal)).includes("R"));
+    if (runnable.get(pid)) return pids;
   }
   return undefined;
 }
@@ -131,7 +143,9 @@ export async function sampleService(
   signal: AbortSignal,
   { clients, storage }: SampleScope = {},
 ): Promise<Sample> {
-  const { port, peers } = parts, found = await findProcesses(monitor, parts, signal), { group, pids, isAbsent } = found;
+  const runnable: Runnable | undefined = Deno.build.os === "linux" && await isSaturated() ? new Map() : undefined;
+  const found = await findProcesses(monitor, parts, signal, runnable);
+  const { port, peers } = parts, { group, pids, isAbsent } = found;
   if (Deno.build.os === "windows") return await sampleOnWindows(found, signal);
   const deliveries = clients && group && Deno.build.os === "linux"
     ? bounded(signal, CLIENTS_TIMEOUT_MS, () => readDeliveries({ port, pids, peers, agentUid: Deno.uid() }), 0)
@@ -139,13 +153,13 @@ export async function sampleService(
     : undefined;
   const io = new Map<number, ProcessIo>(), waitIds: string[] = [];
   const saturated = pids.length > 0 && await isSaturated();
-  let [isBlocked, isStarved] = [false, found.isStarved];
+  let [isBlocked, isStarved] = [false, runnable?.values().some(Boolean) ?? false];
   // One at a time, so that reads that hang can't use up the threads of the runtime.
   for (const pid of pids) {
     signal.throwIfAborted();
     const counters = await PROCESS_CONTROL.ioOf(pid);
     if (counters) io.set(pid, counters);
-    if (!storage && (isBlocked || !(group?.mirrored || (saturated && !isStarved)))) continue;
+    if (!storage && (isBlocked || !(group?.mirrored || (saturated && !isStarved && !runnable?.has(pid))))) continue;
     const states = await threadStates(pid, signal);
     isBlocked ||= group?.mirrored === true && states.includes("D");
     isStarved ||= saturated && states.includes("R");
