@@ -104,6 +104,8 @@ export class MirrorCluster implements AsyncDisposable {
       await this.replaceExecutable(guest, executable);
       await guest.run(`mkdir /data && systemd-tmpfiles --create disks.conf &&
         systemctl mask -q systemd-networkd-wait-online --no-reload`);
+      // A running agent opens the partitions now and then, which fails a mount at that moment.
+      if (guest === servers[0]) await this.#fill(guest);
       await exposeAgent(guest);
       await guest.run("systemctl enable -q --now --no-block look.socket baton && sync");
       await this.until(`the agent of ${guest.name} answers`, async () => await this.group(guest) !== undefined);
@@ -111,10 +113,8 @@ export class MirrorCluster implements AsyncDisposable {
     await this.#adopt(servers[0]!, servers[1]!);
   }
 
-  /** Creates the mirror from a volume that already has a database, following the advice of each refusal on the way. */
-  async #adopt(first: Kernel, second: Kernel): Promise<void> {
-    const refuses = (flags: string, why: RegExp) =>
-      assert.rejects(this.baton(first, `mirror create --yes ${flags}`), why);
+  /** Puts a database on the partitions, and leaves them mounted. */
+  async #fill(first: Kernel): Promise<void> {
     await first.run(
       `mkfs.ext4 -q ${PARTITION} && mount ${PARTITION} /mnt &&
       mkfs.ext4 -q ${LOG_PARTITION} && mkdir /mnt/log && mount ${LOG_PARTITION} /mnt/log &&
@@ -122,6 +122,12 @@ export class MirrorCluster implements AsyncDisposable {
       echo before | tee /mnt/kept /mnt/log/kept`,
       WAIT_MS,
     );
+  }
+
+  /** Creates the mirror from a volume that already has a database, following the advice of each refusal on the way. */
+  async #adopt(first: Kernel, second: Kernel): Promise<void> {
+    const refuses = (flags: string, why: RegExp) =>
+      assert.rejects(this.baton(first, `mirror create --yes ${flags}`), why);
     await refuses("--keep-data", /mounted on \/mnt/);
     await first.run("umount /mnt/log /mnt");
     await refuses("", /160 MiB,\s+ext4\)\s+contains\s+data/);
