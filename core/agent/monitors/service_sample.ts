@@ -143,8 +143,8 @@ export async function sampleService(
   signal: AbortSignal,
   { clients, storage }: SampleScope = {},
 ): Promise<Sample> {
-  const runnable: Runnable | undefined = Deno.build.os === "linux" && await isSaturated() ? new Map() : undefined;
-  const found = await findProcesses(monitor, parts, signal, runnable);
+  const saturated = Deno.build.os === "linux" && await isSaturated(), runnable: Runnable = new Map();
+  const found = await findProcesses(monitor, parts, signal, saturated ? runnable : undefined);
   const { port, peers } = parts, { group, pids, isAbsent } = found;
   if (Deno.build.os === "windows") return await sampleOnWindows(found, signal);
   const deliveries = clients && group && Deno.build.os === "linux"
@@ -152,14 +152,14 @@ export async function sampleService(
       .catch(() => undefined)
     : undefined;
   const io = new Map<number, ProcessIo>(), waitIds: string[] = [];
-  const saturated = pids.length > 0 && await isSaturated();
-  let [isBlocked, isStarved] = [false, runnable?.values().some(Boolean) ?? false];
+  let [isBlocked, isStarved] = [false, runnable.values().some(Boolean)];
   // One at a time, so that reads that hang can't use up the threads of the runtime.
   for (const pid of pids) {
     signal.throwIfAborted();
     const counters = await PROCESS_CONTROL.ioOf(pid);
     if (counters) io.set(pid, counters);
-    if (!storage && (isBlocked || !(group?.mirrored || (saturated && !isStarved && !runnable?.has(pid))))) continue;
+    const mayAddSign = group?.mirrored ? !isBlocked : saturated && !isStarved && !runnable.has(pid);
+    if (!storage && !mayAddSign) continue;
     const states = await threadStates(pid, signal);
     isBlocked ||= group?.mirrored === true && states.includes("D");
     isStarved ||= saturated && states.includes("R");

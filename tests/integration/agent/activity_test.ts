@@ -62,12 +62,13 @@ Deno.test("activity: the service manager is not queried for a unit that is starv
     serviceMembers: () => Promise.reject(new Error("queried")),
   };
   const resources = [{ name: "db", group: "g", plugin: unit, options: new Map([["a", { service: "db" }]]) }];
-  const parts = { os, server: "a", groups: [{ name: "g", servers: ["a"], resources }] };
-  const outcome = () =>
-    sampleService({ checks: { group: "g", resource: "db" } }, parts, new AbortController().signal)
+  const partsOf = (mirrored) => ({ os, server: "a", groups: [{ name: "g", servers: ["a"], resources, mirrored }] });
+  const outcome = (mirrored = false) =>
+    sampleService({ checks: { group: "g", resource: "db" } }, partsOf(mirrored), new AbortController().signal)
       .then(({ isStarved, io }) => isStarved && io.has(member.pid) && "starved", ({ message }) => message);
   try {
     await until("a sample without a query", async () => await outcome() === "starved");
+    assert.equal(await outcome(true), "queried", "on a mirror");
     member.kill("SIGSTOP");
     await until("a query", async () => await outcome() === "queried");
   } finally {
