@@ -1,6 +1,7 @@
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import type { PreflightState } from "../../agent/reports.ts";
 import { pathViews, unclearServers } from "../../agent/view.ts";
+import { availableBytes } from "../../os/memory.ts";
 import { preflightRpc } from "./rpc.ts";
 import { PreflightRunner } from "./runner.ts";
 declare module "../../agent/extension.ts" {
@@ -28,6 +29,7 @@ export function extend(host: ExtensionHost): Extension {
     isOnline: (group) => engine.queries.status(group) === "online",
     troubles: host.troubles,
     calm: host.waitForLowLoad,
+    availableBytes,
     probeWitness: async () => {
       await arbiters.writeProbe?.probeNow();
       return arbiters.writeProbe?.obstacles() ?? [];

@@ -51,6 +51,8 @@ export interface PreflightRunnerParts {
   troubles?(): readonly Trouble[];
   /** Waits while the server is overloaded. */
   calm?: WaitForLowLoad;
+  /** Returns how much memory the machine can still give to programs. */
+  availableBytes?(): number;
   /** Tests that the witness accepts writes. Never rejects. */
   probeWitness(): Promise<readonly Obstacle[]>;
   /** Shares the obstacles with the other servers at once. */
@@ -79,6 +81,8 @@ const POLL_INTERVAL_MS = 500;
 const PEER_REFRESH_INTERVAL_MS = 60_000;
 /** The time after which the obstacles of a preflight expire, if no schedule repeats it. */
 const OBSTACLE_TTL_MS = 600_000;
+/** A scheduled preflight waits while less memory is available, but at most `mostMs`. */
+const LOW_MEMORY = { bytes: 64e6, pollMs: 2_000, mostMs: 600_000 };
 
 /** Runs the preflights of one agent. */
 export class PreflightRunner {
@@ -208,6 +212,7 @@ export class PreflightRunner {
       if (signal.aborted) return;
       // Rerun early if needed, so that a fix, or a mistake in a new configuration, shows soon.
       if (performance.now() >= nextMs || this.#needsRerun) {
+        if (!await this.#waitForMemory(signal)) return;
         await this.#run("agent");
         nextMs = performance.now() + intervalMs * (1 + (Math.random() * 2 - 1) * JITTER);
       }
@@ -215,6 +220,17 @@ export class PreflightRunner {
       this.#recordChanges();
       if (!await elapsed(Math.min(PEER_REFRESH_INTERVAL_MS, Math.max(0, nextMs - performance.now())), signal)) return;
     }
+  }
+
+  /**
+   * A preflight loads code and starts several programs at once, which can make a server that is short of memory thrash.
+   * An obstacle can't wait, because it would expire, or outlast its fix. Resolves with false if `signal` aborts.
+   */
+  async #waitForMemory(signal: AbortSignal): Promise<boolean> {
+    const { bytes, pollMs, mostMs } = LOW_MEMORY, untilMs = performance.now() + mostMs;
+    const mustWait = (): boolean => this.#obstacles.length === 0 && (this.parts.availableBytes?.() ?? Infinity) < bytes;
+    while (mustWait() && performance.now() < untilMs && await elapsed(pollMs, signal));
+    return !signal.aborted;
   }
 
   /**

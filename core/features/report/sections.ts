@@ -15,6 +15,7 @@ import { styleFor } from "../../base/style.ts";
 import { versionText } from "../../cli/version.ts";
 import { secretOptions } from "../../config/change.ts";
 import { withoutSecrets } from "../../config/without_secrets.ts";
+import { availableBytes } from "../../os/memory.ts";
 import { createOs } from "../../os/mod.ts";
 import type { Os } from "../../os/os.ts";
 import { reportOf } from "../../status/report.ts";
@@ -135,7 +136,7 @@ function peerStatusText(server: string, status: Status): string {
 async function system(): Promise<string> {
   const release = await readFile("/etc/os-release", "utf8").catch(() => "");
   const name = /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? Deno.build.os;
-  const { total, available } = Deno.systemMemoryInfo();
+  const { total } = Deno.systemMemoryInfo(), available = availableBytes();
   const gb = (bytes: number) => (bytes / 1e9).toFixed(1);
   return `${name}, kernel ${Deno.osRelease()}, ${navigator.hardwareConcurrency} processors, load ${
     Deno.loadavg().map((load) => load.toFixed(1)).join(" ")

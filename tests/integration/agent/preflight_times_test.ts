@@ -131,3 +131,30 @@ Deno.test("the findings of a scheduled preflight are journaled right after it, a
   // One RPC for the preflight, and one for the peers' own results.
   assert.equal(before, 2);
 });
+
+Deno.test("a scheduled preflight waits for memory, unless it repeats an error; an operator's does not wait", async () => {
+  let [availableBytes, readings, runs] = [35e6, 0, 0];
+  const parts = (config: ClusterConfig): Partial<PreflightRunnerParts> => ({
+    config: { ...config, preflight: { ...config.preflight, intervalMs: 50 } },
+    availableBytes: () => (readings++, availableBytes),
+    publish: () => void runs++,
+  });
+  await withRunner("fast", parts, async (runner) => {
+    runner.start();
+    await until("it is due", () => readings > 0 || runs > 0);
+    await sleep(200);
+    assert.equal(runs, 0);
+    availableBytes = 200e6;
+    await until("it has run", () => runs > 0);
+    assert.notDeepEqual(runner.obstacles(), []);
+    availableBytes = 35e6;
+    const before = runs;
+    await until("the error is tested again", () => runs > before + 1);
+  });
+  await withRunner("fast", parts, async (runner) => {
+    readings = 0;
+    runner.start();
+    await until("it waits", () => readings > 0);
+    assert.ok((await runner.now(false)).own);
+  });
+});
