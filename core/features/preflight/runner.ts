@@ -82,7 +82,7 @@ const PEER_REFRESH_INTERVAL_MS = 60_000;
 /** The time after which the obstacles of a preflight expire, if no schedule repeats it. */
 const OBSTACLE_TTL_MS = 600_000;
 /** A scheduled preflight waits while less memory is available, but at most `mostMs`. */
-const LOW_MEMORY = { bytes: 64e6, pollMs: 2_000, mostMs: 600_000 };
+const LOW_MEMORY = { bytes: 64e6, mostMs: 600_000 };
 
 /** Runs the preflights of one agent. */
 export class PreflightRunner {
@@ -211,26 +211,28 @@ export class PreflightRunner {
       await this.parts.calm?.(signal);
       if (signal.aborted) return;
       // Rerun early if needed, so that a fix, or a mistake in a new configuration, shows soon.
-      if (performance.now() >= nextMs || this.#needsRerun) {
-        if (!await this.#waitForMemory(signal)) return;
+      const isDue = performance.now() >= nextMs || this.#needsRerun;
+      const isPostponed = isDue && performance.now() < nextMs + LOW_MEMORY.mostMs && this.#shouldSpareMemory();
+      if (isDue && !isPostponed) {
         await this.#run("agent");
         nextMs = performance.now() + intervalMs * (1 + (Math.random() * 2 - 1) * JITTER);
       }
       await Promise.all(this.#others.map((server) => this.#queryPeer(server)));
       this.#recordChanges();
-      if (!await elapsed(Math.min(PEER_REFRESH_INTERVAL_MS, Math.max(0, nextMs - performance.now())), signal)) return;
+      const leftMs = isPostponed ? Math.min(MIN_INTERVAL_MS, intervalMs) : Math.max(0, nextMs - performance.now());
+      if (!await elapsed(Math.min(PEER_REFRESH_INTERVAL_MS, leftMs), signal)) return;
     }
   }
 
   /**
    * A preflight loads code and starts several programs at once, which can make a server that is short of memory thrash.
-   * An obstacle can't wait, because it would expire, or outlast its fix. Resolves with false if `signal` aborts.
+   * A standby's can't wait, because it decides whether the server is eligible. Nor can a rerun, which tests a change.
    */
-  async #waitForMemory(signal: AbortSignal): Promise<boolean> {
-    const { bytes, pollMs, mostMs } = LOW_MEMORY, untilMs = performance.now() + mostMs;
-    const mustWait = (): boolean => this.#obstacles.length === 0 && (this.parts.availableBytes?.() ?? Infinity) < bytes;
-    while (mustWait() && performance.now() < untilMs && await elapsed(pollMs, signal));
-    return !signal.aborted;
+  #shouldSpareMemory(): boolean {
+    const { config, server, isOnline, availableBytes } = this.parts;
+    const isStandby = config.groups.some(({ name, servers }) => servers.includes(server) && !isOnline(name));
+    const isRerun = this.#own !== null && this.#needsRerun;
+    return !isStandby && !isRerun && (availableBytes?.() ?? Infinity) < LOW_MEMORY.bytes;
   }
 
   /**

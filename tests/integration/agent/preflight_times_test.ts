@@ -132,29 +132,31 @@ Deno.test("the findings of a scheduled preflight are journaled right after it, a
   assert.equal(before, 2);
 });
 
-Deno.test("a scheduled preflight waits for memory, unless it repeats an error; an operator's does not wait", async () => {
-  let [availableBytes, readings, runs] = [35e6, 0, 0];
+Deno.test("a scheduled preflight waits for memory, unless it is a standby's or repeats an error", async () => {
+  let [availableBytes, isOnline, asked, runs] = [35e6, true, 0, 0];
   const parts = (config: ClusterConfig): Partial<PreflightRunnerParts> => ({
     config: { ...config, preflight: { ...config.preflight, intervalMs: 50 } },
-    availableBytes: () => (readings++, availableBytes),
+    availableBytes: () => availableBytes,
+    isOnline: () => isOnline,
+    ask: () => (asked++, Promise.reject(new Error("nobody is there"))),
     publish: () => void runs++,
   });
-  await withRunner("fast", parts, async (runner) => {
-    runner.start();
-    await until("it is due", () => readings > 0 || runs > 0);
-    await sleep(200);
-    assert.equal(runs, 0);
-    availableBytes = 200e6;
-    await until("it has run", () => runs > 0);
-    assert.notDeepEqual(runner.obstacles(), []);
-    availableBytes = 35e6;
-    const before = runs;
-    await until("the error is tested again", () => runs > before + 1);
-  });
-  await withRunner("fast", parts, async (runner) => {
-    readings = 0;
-    runner.start();
-    await until("it waits", () => readings > 0);
-    assert.ok((await runner.now(false)).own);
-  });
+  const endings: Record<string, (runner: PreflightRunner) => unknown> = {
+    "memory is back": () => availableBytes = 200e6,
+    "the group has left": () => isOnline = false,
+    "an operator asks": (runner) => runner.now(false),
+  };
+  for (const [what, end] of Object.entries(endings)) {
+    [availableBytes, isOnline, asked, runs] = [35e6, true, 0, 0];
+    await withRunner("fast", parts, async (runner) => {
+      runner.start();
+      await until("the peer's report is refreshed meanwhile", () => asked >= 3);
+      assert.equal(runs, 0, what);
+      await end(runner);
+      await until(`a preflight after ${what}`, () => runs > 0);
+      assert.notDeepEqual(runner.obstacles(), []);
+      [availableBytes, isOnline, runs] = [35e6, true, 0];
+      await until("the error is tested again", () => runs > 1);
+    });
+  }
 });
