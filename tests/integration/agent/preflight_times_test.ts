@@ -141,9 +141,15 @@ Deno.test("a scheduled preflight waits for memory, unless it is a standby's or r
     ask: () => (asked++, Promise.reject(new Error("nobody is there"))),
     publish: () => void runs++,
   });
+  const now = performance.now.bind(performance);
+  let skippedMs = 0;
+  using clock = new DisposableStack();
+  performance.now = () => now() + skippedMs;
+  clock.defer(() => void Reflect.deleteProperty(performance, "now"));
   const endings: Record<string, (runner: PreflightRunner) => unknown> = {
     "memory is back": () => availableBytes = 200e6,
     "the group has left": () => isOnline = false,
+    "ten minutes": () => skippedMs += 600_000,
     "an operator asks": (runner) => runner.now(false),
   };
   for (const [what, end] of Object.entries(endings)) {
