@@ -207,7 +207,7 @@ export class PreflightRunner {
     const { intervalMs } = this.parts.config.preflight;
     if (intervalMs === 0) return;
     if (!await elapsed(Math.min(INITIAL_DELAY_MS, intervalMs) * (1 + Math.random() * JITTER), signal)) return;
-    for (let nextMs = performance.now(); !signal.aborted;) {
+    for (let nextMs = performance.now(), refreshMs = nextMs; !signal.aborted;) {
       await this.parts.calm?.(signal);
       if (signal.aborted) return;
       // Rerun early if needed, so that a fix, or a mistake in a new configuration, shows soon.
@@ -217,7 +217,10 @@ export class PreflightRunner {
         await this.#run("agent");
         nextMs = performance.now() + intervalMs * (1 + (Math.random() * 2 - 1) * JITTER);
       }
-      await Promise.all(this.#others.map((server) => this.#queryPeer(server)));
+      if (!isPostponed || performance.now() >= refreshMs) {
+        refreshMs = performance.now() + Math.min(PEER_REFRESH_INTERVAL_MS, intervalMs);
+        await Promise.all(this.#others.map((server) => this.#queryPeer(server)));
+      }
       this.#recordChanges();
       const leftMs = isPostponed ? Math.min(MIN_INTERVAL_MS, intervalMs) : Math.max(0, nextMs - performance.now());
       if (!await elapsed(Math.min(PEER_REFRESH_INTERVAL_MS, leftMs), signal)) return;
