@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { later, onAbort } from "../base/callbacks.ts";
 import { atMost, elapsed, until } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
@@ -79,7 +80,11 @@ const HOLD_TIMEOUT_MS = 1_000;
  * Runs `command` to its end. A non-zero status is a result, not an error. Throws the reason of the signal when that
  * aborts first.
  */
-export async function exec(command: CommandLine, options: ExecOptions): Promise<ExecResult> {
+export function exec(command: CommandLine, options: ExecOptions): Promise<ExecResult> {
+  return run(command, options, MAX_OUTPUT_BYTES);
+}
+
+async function run(command: CommandLine, options: ExecOptions, maxStdoutBytes: number): Promise<ExecResult> {
   options.signal.throwIfAborted();
   if (isBuiltIn(command)) return await runBuiltIn(command, options.signal);
   const turn = turnToStart();
@@ -92,7 +97,7 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
   pipes.started(child.pid);
   const tracked = options.spared ? undefined : trackProgram(child.pid);
   // The readers start before anything is awaited, so that the program never blocks on a full pipe.
-  const outputs = [new BoundedOutput(child.stdout), new BoundedOutput(child.stderr)] as const;
+  const outputs = [new BoundedOutput(child.stdout, maxStdoutBytes), new BoundedOutput(child.stderr)] as const;
   let status: { code: number } | undefined;
   try {
     [status] = await Promise.all([waitForExit(started, options), feed(started, options.stdin, tracked?.reported)]);
@@ -285,6 +290,8 @@ function unrefChild(child: Child & { unref?(): void }): void {
 
 /** The maximum number of bytes kept from the beginning of a stream. */
 export const MAX_OUTPUT_BYTES = 64 * 1024;
+/** The same for output that Baton parses. A few hundred network interfaces exceed the other limit. */
+const MAX_PARSED_BYTES = 4 * 1024 * 1024;
 
 /** Bytes that are also kept from its end. */
 const TAIL_BYTES = 4 * 1024;
@@ -293,10 +300,10 @@ const LAST_LINES = 5;
 /** The most that a stall of this process can deduct from a grace period. */
 const STEP_MS = 20;
 
-/** Reads a pipe to its end, so that the writer never blocks, and keeps the first 64 KiB. */
+/** Reads a pipe to its end, so that the writer never blocks, and keeps its first `maxBytes`. */
 export class BoundedOutput {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
-  readonly #kept = new Uint8Array(MAX_OUTPUT_BYTES);
+  readonly #kept: Uint8Array[] = [];
   #length = 0;
   #tail: Uint8Array = new Uint8Array(0);
   #isDiscarding = false;
@@ -304,7 +311,7 @@ export class BoundedOutput {
   /** True when the stream had more than was kept. */
   truncated = false;
 
-  constructor(stream: ReadableStream<Uint8Array>) {
+  constructor(stream: ReadableStream<Uint8Array>, private readonly maxBytes = MAX_OUTPUT_BYTES) {
     this.#reader = stream.getReader();
     this.#done = this.#read();
   }
@@ -316,8 +323,8 @@ export class BoundedOutput {
         if (done) return;
         if (this.#isDiscarding) continue;
         this.#tail = tailOf(this.#tail, value);
-        const kept = value.subarray(0, MAX_OUTPUT_BYTES - this.#length);
-        this.#kept.set(kept, this.#length);
+        const kept = value.slice(0, this.maxBytes - this.#length);
+        if (kept.length > 0) this.#kept.push(kept);
         this.#length += kept.length;
         if (kept.length < value.length) this.truncated = true;
       }
@@ -351,7 +358,7 @@ export class BoundedOutput {
 
   /** Returns the kept output. A character that was cut at the limit becomes a replacement character. */
   text(): string {
-    return textOf(this.#kept.subarray(0, this.#length));
+    return textOf(new Uint8Array(Buffer.concat(this.#kept)));
   }
 
   /** Returns the last lines without empty ones. The first of them may be incomplete. */
@@ -376,7 +383,7 @@ function textOf(bytes: Uint8Array): string {
 
 /** Runs a command of the operating system and returns its output. Throws a fault when its status is not 0. */
 export async function checked(command: CommandLine, options: ExecOptions): Promise<string> {
-  const result = await exec(command, options);
+  const result = await run(command, options, MAX_PARSED_BYTES);
   if (result.status !== 0) throw commandFault(command, result);
   return result.stdout;
 }

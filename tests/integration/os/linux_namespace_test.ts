@@ -30,7 +30,7 @@ Deno.test({
   },
 });
 
-const NETLINK = "os linux: netlink drops only host addresses, and restores them with their flags";
+const NETLINK = "os linux: among hundreds of interfaces, only host addresses are dropped, and then restored";
 
 Deno.test({
   name: NETLINK,

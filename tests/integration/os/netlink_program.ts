@@ -13,6 +13,9 @@ for (const nic of nics) await ip(`link add ${nic} up type bridge`);
 // The server's own addresses: so many that a dump needs several datagrams.
 await checked(["sh", "-c", "seq -f 'addr add 10.98.%g.1/24 dev baton0' 250 | ip -batch -"], { signal });
 await ip("addr add fd00:98::1/64 dev baton0 nodad");
+// As on a host with many containers, whose listing is longer than the output that is kept of a user's program.
+await checked(["sh", "-c", "seq -f 'link add many%g type veth' 200 | ip -batch -"], { signal });
+assert.equal((await os.nics(signal)).filter(({ name }) => name.startsWith("many")).length, 200);
 
 for (const address of ["10.99.7.20", "FD00:99:0::20"]) {
   const without = await addresses();
