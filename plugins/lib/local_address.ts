@@ -27,13 +27,25 @@ export async function localAddress(
   { options, os, signal }: Pick<PluginContext<AddressOptions>, "options" | "os" | "signal">,
   check: { link: boolean } = { link: false },
 ): Promise<Verdict> {
-  let nics: Nic[];
   try {
-    nics = await os.nics(signal);
+    return await judgeNics({ os, signal }, (nics) => addressVerdict(nics, options, check.link));
   } catch (error) {
     signal.throwIfAborted();
     return unknownVerdict(error);
   }
+}
+
+/** Returns a verdict on the interfaces. A recent listing may confirm that all is well; any other verdict needs a new one. */
+export async function judgeNics(
+  { os, signal }: Pick<PluginContext<unknown>, "os" | "signal">,
+  judge: (nics: readonly Nic[]) => Verdict,
+): Promise<Verdict> {
+  const recent = os.recentNics?.();
+  const verdict = recent && judge(recent);
+  return verdict?.status === "normal" ? verdict : judge(await os.nics(signal));
+}
+
+function addressVerdict(nics: readonly Nic[], options: AddressOptions, needsLink: boolean): Verdict {
   const holder = nics.find((nic) => nic.addresses.some((address) => address.ip === options.ip));
   if (holder === undefined || (options.nic !== undefined && options.nic !== holder.name)) {
     const where = holder === undefined ? "not on any network interface of this server" : `on ${holder.name}`;
@@ -44,7 +56,7 @@ export async function localAddress(
       message: `${options.ip} is ${where}`,
     };
   }
-  if (check.link && holder.link === false) {
+  if (needsLink && holder.link === false) {
     return {
       status: "error",
       code: FAULT_CODES.noLink,
