@@ -290,8 +290,6 @@ function unrefChild(child: Child & { unref?(): void }): void {
 
 /** The maximum number of bytes kept from the beginning of a stream. */
 export const MAX_OUTPUT_BYTES = 64 * 1024;
-/** The same for output that Baton parses. A few hundred network interfaces exceed the other limit. */
-const MAX_PARSED_BYTES = 4 * 1024 * 1024;
 
 /** Bytes that are also kept from its end. */
 const TAIL_BYTES = 4 * 1024;
@@ -381,9 +379,13 @@ function textOf(bytes: Uint8Array): string {
   return Deno.build.os === "windows" ? consoleText(bytes) : new TextDecoder().decode(bytes);
 }
 
-/** Runs a command of the operating system and returns its output. Throws a fault when its status is not 0. */
-export async function checked(command: CommandLine, options: ExecOptions): Promise<string> {
-  const result = await run(command, options, MAX_PARSED_BYTES);
+/** Runs a command of the operating system and returns up to `maxBytes` of output. Throws a fault unless its status is 0. */
+export async function checked(
+  command: CommandLine,
+  options: ExecOptions,
+  maxBytes = MAX_OUTPUT_BYTES,
+): Promise<string> {
+  const result = await run(command, options, maxBytes);
   if (result.status !== 0) throw commandFault(command, result);
   return result.stdout;
 }

@@ -13,6 +13,8 @@ import { watchInterfaces } from "./netlink.ts";
 
 /** A kernel without memory may fail to announce a change. */
 const MAX_AGE_MS = 60_000;
+/** Enough for thousands of interfaces, as on a host of containers. */
+const MAX_LISTING_BYTES = 4 * 1024 * 1024;
 
 /** Undefined until somebody asks for a remembered listing. */
 let hasChanged: (() => boolean) | undefined;
@@ -23,7 +25,8 @@ let latest: { nics: Nic[]; changes: number; atMs: number } | undefined;
 /** Returns the network interfaces. */
 export const readNics: (signal: AbortSignal) => Promise<Nic[]> = sharedRead(async (signal) => {
   const before = hasChanged && { changes: countChanges(), atMs: performance.now() };
-  const nics = parseIpAddr(await checked(showAddresses(), { env: { LC_ALL: "C" }, signal, brief: "query" }));
+  const output = await checked(showAddresses(), { env: { LC_ALL: "C" }, signal, brief: "query" }, MAX_LISTING_BYTES);
+  const nics = parseIpAddr(output);
   if (before) latest = { ...before, nics };
   return nics;
 });
