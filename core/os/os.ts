@@ -74,11 +74,6 @@ export interface Os extends ServiceControl {
   closeAddress?(ip: string, signal: AbortSignal): Promise<void>;
   /** Resets the inbound TCP connections of an IPv4 address that stays, except those from the CIDR blocks in `spared`. */
   resetClients?(ip: string, spared: readonly string[], signal: AbortSignal): Promise<void>;
-  /**
-   * Returns the latest result of `nics` without starting a program, unless it is a minute old or the system has announced
-   * a change since. An announcement can be a second late, so this only serves to confirm that all is well.
-   */
-  recentNics?(): readonly Nic[] | undefined;
   /** Yields the interface each time that `ip` is removed, until `signal` aborts. Absent: it has to be polled. */
   addressRemovals?(ip: string, signal: AbortSignal): AsyncIterable<string>;
   /**

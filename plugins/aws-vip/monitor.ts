@@ -9,7 +9,7 @@ import type { Symptom } from "../../core/base/symptom.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { together } from "../../core/base/deadline.ts";
 import { VIP_READ_PERMISSIONS, vipPreflight } from "./preflight.ts";
-import { addressLosses, judgeNics } from "../lib/local_address.ts";
+import { addressLosses } from "../lib/local_address.ts";
 import { ownershipVerdict } from "../lib/own_eni.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
 import { noTableFault, readVipTables, skippedTables, strayTables, targetOf, type VipTable } from "./tables.ts";
@@ -51,15 +51,14 @@ export default awsVip;
 
 async function checkAddress({ options, os, signal }: PluginContext<AwsVipOptions>): Promise<Verdict> {
   try {
-    return await judgeNics({ os, signal }, (nics) => {
-      const holder = nics.find((nic) => nic.addresses.some((address) => address.ip === options.ip));
-      if (holder !== undefined && (options.nic === undefined || options.nic === holder.name)) {
-        return normal(`${options.ip} is on ${holder.name} and routed to ${options.eni}`);
-      }
-      const where = holder === undefined ? "not on any network interface of this server" : `on ${holder.name}`;
-      const message = `the VIP ${options.ip} is ${where}`;
-      return { status: "error", code: FAULT_CODES.address, symptom: "address-gone", message };
-    });
+    const nics = await os.nics(signal);
+    const holder = nics.find((nic) => nic.addresses.some((address) => address.ip === options.ip));
+    if (holder !== undefined && (options.nic === undefined || options.nic === holder.name)) {
+      return normal(`${options.ip} is on ${holder.name} and routed to ${options.eni}`);
+    }
+    const where = holder === undefined ? "not on any network interface of this server" : `on ${holder.name}`;
+    const message = `the VIP ${options.ip} is ${where}`;
+    return { status: "error", code: FAULT_CODES.address, symptom: "address-gone", message };
   } catch (error) {
     return unknownVerdict(error);
   }

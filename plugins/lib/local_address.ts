@@ -27,25 +27,13 @@ export async function localAddress(
   { options, os, signal }: Pick<PluginContext<AddressOptions>, "options" | "os" | "signal">,
   check: { link: boolean } = { link: false },
 ): Promise<Verdict> {
+  let nics: Nic[];
   try {
-    return await judgeNics({ os, signal }, (nics) => addressVerdict(nics, options, check.link));
+    nics = await os.nics(signal);
   } catch (error) {
     signal.throwIfAborted();
     return unknownVerdict(error);
   }
-}
-
-/** Returns a verdict on the interfaces. A recent listing may confirm that all is well; any other verdict needs a new one. */
-export async function judgeNics(
-  { os, signal }: Pick<PluginContext<unknown>, "os" | "signal">,
-  judge: (nics: readonly Nic[]) => Verdict,
-): Promise<Verdict> {
-  const recent = os.recentNics?.();
-  const verdict = recent && judge(recent);
-  return verdict?.status === "normal" ? verdict : judge(await os.nics(signal));
-}
-
-function addressVerdict(nics: readonly Nic[], options: AddressOptions, needsLink: boolean): Verdict {
   const holder = nics.find((nic) => nic.addresses.some((address) => address.ip === options.ip));
   if (holder === undefined || (options.nic !== undefined && options.nic !== holder.name)) {
     const where = holder === undefined ? "not on any network interface of this server" : `on ${holder.name}`;
@@ -56,7 +44,7 @@ function addressVerdict(nics: readonly Nic[], options: AddressOptions, needsLink
       message: `${options.ip} is ${where}`,
     };
   }
-  if (needsLink && holder.link === false) {
+  if (check.link && holder.link === false) {
     return {
       status: "error",
       code: FAULT_CODES.noLink,

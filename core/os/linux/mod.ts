@@ -9,8 +9,7 @@ import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { checked, commandFault, type CommandLine, exec, type ExecOptions } from "../exec.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./commands.ts";
-import { readNics, recentNics } from "./interfaces.ts";
-import { announce, awaitDetection, notifyNeighbours, whoHas } from "./neighbours.ts";
+import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./neighbours.ts";
 import { addressRemovals, dropAddress } from "./netlink.ts";
 import { canonicalIp, mayRedirect } from "./listeners.ts";
 import { parsePing } from "./ip_output.ts";
@@ -42,7 +41,6 @@ export class LinuxOs extends Systemd implements Os {
   readonly cgroups = CGROUPS;
   readonly dropAddress = dropAddress;
   readonly addressRemovals = addressRemovals;
-  readonly recentNics = recentNics;
   readonly closeAddress = closeAddress;
   readonly resetClients = resetClients;
   readonly #supervisor = new Supervisor();

@@ -7,11 +7,12 @@
 import { createSocket } from "node:dgram";
 import { delay } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { sharedRead } from "../../base/shared_read.ts";
 import { confirmStart } from "../../base/stalls.ts";
 import { checked, exec } from "../exec.ts";
 import * as commands from "./commands.ts";
-import { readNics } from "./interfaces.ts";
-import { parseDetection, parseNeighbour } from "./ip_output.ts";
+import { parseDetection, parseIpAddr, parseNeighbour } from "./ip_output.ts";
+import type { Nic } from "../machine_state.ts";
 
 const ENGLISH = { LC_ALL: "C" };
 /** The interval between checks of duplicate address detection or of a neighbour entry. */
@@ -20,6 +21,13 @@ const POLL_INTERVAL_MS = 50;
 const MAX_POLLS = 200;
 /** The "discard" port, where nothing listens: the datagram only makes the kernel resolve the neighbour. */
 const DISCARD_PORT = 9;
+/** Enough for thousands of interfaces, as on a host of containers. */
+const MAX_LISTING_BYTES = 4 * 1024 * 1024;
+
+/** Returns the network interfaces. */
+export const readNics: (signal: AbortSignal) => Promise<Nic[]> = sharedRead(async (signal) =>
+  parseIpAddr(await checked(commands.showAddresses(), { env: ENGLISH, signal, brief: "query" }, MAX_LISTING_BYTES))
+);
 
 /**
  * Returns the hardware address of the machine that has `ip`, or null when none has answered after `timeoutMs`. It

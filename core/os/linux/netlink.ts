@@ -29,13 +29,11 @@ const [AF_INET, AF_INET6, AF_NETLINK, SOCK_RAW, SOCK_NONBLOCK, SOCK_CLOEXEC] = [
 const [NLMSG_ERROR, NLMSG_DONE, RTM_NEWADDR, RTM_DELADDR, RTM_GETADDR] = [2, 3, 20, 21, 22];
 const NLM_F = { request: 0x1, ack: 0x4, interrupted: 0x10, dump: 0x300, exclusive: 0x200, create: 0x400 } as const;
 const [IFA_ADDRESS, IFA_LOCAL] = [1, 2];
-const [RTMGRP_LINK, RTMGRP_IPV4_IFADDR, RTMGRP_IPV6_IFADDR, POLLIN] = [0x1, 0x10, 0x100, 1];
+const [RTMGRP_IPV4_IFADDR, RTMGRP_IPV6_IFADDR, POLLIN] = [0x10, 0x100, 1];
 /** The sizes of `nlmsghdr`, `ifaddrmsg`, an interface name, and the largest datagram of a dump. */
 const [HEADER_BYTES, IFADDRMSG_BYTES, NAME_BYTES, DATAGRAM_BYTES] = [16, 8, 16, 32_768];
 /** A dump can miss entries if addresses change meanwhile. It is tried this often. */
 const DUMP_ATTEMPTS = 10;
-/** More notifications than a socket's buffer holds by default. */
-const MAX_NOTIFICATIONS = 1_000;
 
 let library: Deno.DynamicLibrary<typeof SYMBOLS> | undefined;
 const libc = () => (library ??= Deno.dlopen("libc.so.6", SYMBOLS)).symbols;
@@ -68,28 +66,6 @@ export async function* addressRemovals(ip: string, signal: AbortSignal): AsyncGe
     const nic = addressIn(entry) === wanted ? interfaceName(entry.readUInt32LE(4)) : undefined;
     if (nic !== undefined) yield nic;
   }
-}
-
-/**
- * Returns a function that tells whether the kernel has announced a change of an interface or an address since its last
- * call. It never waits, and needs no thread. Its socket stays open. Without a socket, it always returns true.
- */
-export function watchInterfaces(): () => boolean {
-  const { socket, bind, recv, close } = libc();
-  const fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  const address = new Uint32Array([AF_NETLINK, 0, RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR]);
-  if (fd < 0 || bind(fd, address, address.byteLength) < 0) {
-    close(fd);
-    return () => true;
-  }
-  const firstByte = new Uint8Array(1);
-  const discardOne = (): boolean => recv(fd, firstByte, 1n, 0) > 0;
-  return () => {
-    let count = 0;
-    // After the buffer has overflowed, one call fails although notifications wait.
-    while (count < MAX_NOTIFICATIONS && (discardOne() || discardOne())) count += 1;
-    return count > 0;
-  };
 }
 
 /** One thread waits for the socket, and for an `eventfd(2)` that ends the wait. */

@@ -30,7 +30,7 @@ Deno.test({
   },
 });
 
-const NETLINK = "os linux: interfaces are listed and watched, and only host addresses are dropped and restored";
+const NETLINK = "os linux: among hundreds of interfaces, only host addresses are dropped, and then restored";
 
 Deno.test({
   name: NETLINK,

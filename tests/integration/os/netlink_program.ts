@@ -2,40 +2,11 @@
 import assert from "node:assert/strict";
 import { checked } from "../../../core/os/exec.ts";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
-import { localAddress } from "../../../plugins/lib/local_address.ts";
-import { until } from "../../kit/wait.ts";
 
 const signal = AbortSignal.timeout(60_000);
 const os = new LinuxOs();
 const ip = (line: string) => checked(["ip", ...line.split(" ")], { signal });
 const addresses = async () => (await ip("-o addr show scope global")).split("\n").sort();
-
-// A monitor lists the interfaces only after a change, and misses none.
-let listings = 0;
-const counting = Object.assign(new LinuxOs(), { nics: (within: AbortSignal) => (listings++, os.nics(within)) });
-const verdict = () => localAddress({ options: { ip: "10.97.0.1" }, os: counting, signal }, { link: true });
-const settle = () =>
-  until("a check passes without a listing", async () => {
-    const before = listings;
-    return (await verdict()).status === "normal" && listings === before;
-  });
-await ip("link add watched up type veth peer name far");
-await ip("link set far up");
-for (
-  const flood of ["true", "seq -f 'addr add 10.95.0.0/32 dev far\naddr del 10.95.0.0/32 dev far #%g' 500 | ip -batch -"]
-) {
-  await ip("addr add 10.97.0.1/32 dev watched");
-  await settle();
-  await checked(["sh", "-c", flood], { signal });
-  await ip("addr del 10.97.0.1/32 dev watched");
-  assert.equal((await verdict()).status, "error", flood);
-}
-await ip("addr add 10.97.0.1/32 dev watched");
-await settle();
-await ip("link set far down");
-await until("the lost link is noticed", async () => /has no link/.test((await verdict()).message));
-await ip("link set far up");
-assert.equal((await verdict()).status, "normal");
 
 const nics = ["baton0", "baton1"];
 for (const nic of nics) await ip(`link add ${nic} up type bridge`);
