@@ -166,3 +166,24 @@ Deno.test("a scheduled preflight waits for memory, unless it is a standby's or r
     });
   }
 });
+
+Deno.test("a preflight that waits for memory queries the peers no more often than usual", async () => {
+  let [looks, asked] = [0, 0];
+  const parts = (config: ClusterConfig): Partial<PreflightRunnerParts> => ({
+    config: { ...config, preflight: { ...config.preflight, intervalMs: 50 } },
+    availableBytes: () => (looks++, 35e6),
+    isOnline: () => true,
+    ask: () => (asked++, Promise.reject(new Error("nobody is there"))),
+  });
+  await withRunner("fast", parts, async (runner) => {
+    // The runner's timers still fire, but no interval passes on its clock. Nor would the deadline of `until`.
+    const nowMs = performance.now();
+    using clock = new DisposableStack();
+    performance.now = () => nowMs;
+    clock.defer(() => void Reflect.deleteProperty(performance, "now"));
+    runner.start();
+    for (let polls = 0; looks < 4 && polls < 500; polls++) await sleep(20);
+    assert.ok(looks >= 4);
+    assert.equal(asked, 1);
+  });
+});
