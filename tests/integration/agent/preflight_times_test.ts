@@ -11,6 +11,7 @@ import { loadConfig } from "../../../core/config/load.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { quiet } from "../../unit/agent/helpers.ts";
+import { replaceClock } from "../../kit/clock.ts";
 import { inDirectory } from "../../kit/directory.ts";
 import { sleep, until } from "../../kit/wait.ts";
 
@@ -141,11 +142,8 @@ Deno.test("a scheduled preflight waits for memory, unless it is a standby's or r
     ask: () => (asked++, Promise.reject(new Error("nobody is there"))),
     publish: () => void runs++,
   });
-  const now = performance.now.bind(performance);
   let skippedMs = 0;
-  using clock = new DisposableStack();
-  performance.now = () => now() + skippedMs;
-  clock.defer(() => void Reflect.deleteProperty(performance, "now"));
+  using _clock = replaceClock((realMs) => realMs + skippedMs);
   const endings: Record<string, (runner: PreflightRunner) => unknown> = {
     "memory is back": () => availableBytes = 200e6,
     "the group has left": () => isOnline = false,
@@ -178,9 +176,7 @@ Deno.test("a preflight that waits for memory queries the peers no more often tha
   await withRunner("fast", parts, async (runner) => {
     // The runner's timers still fire, but no interval passes on its clock. Nor would the deadline of `until`.
     const nowMs = performance.now();
-    using clock = new DisposableStack();
-    performance.now = () => nowMs;
-    clock.defer(() => void Reflect.deleteProperty(performance, "now"));
+    using _clock = replaceClock(() => nowMs);
     runner.start();
     for (let polls = 0; looks < 4 && polls < 500; polls++) await sleep(20);
     assert.ok(looks >= 4);

@@ -1,5 +1,6 @@
 /** A server commits to its first configuration as soon as it sees a quorum. */
 import assert from "node:assert/strict";
+import { replaceClock } from "../../../kit/clock.ts";
 import { sleep, until } from "../../../kit/wait.ts";
 import { fileWith, withServers } from "./servers.ts";
 
@@ -11,9 +12,9 @@ Deno.test("first configuration: the step that gains quorum stores it, even right
     await server.restart("first");
     await Deno.writeTextFile(server.path, fileWith(2));
     const { applying, applying: { versions: { store } } } = server;
-    const { now } = performance, nowMs = performance.now();
-    performance.now = () => nowMs;
-    try {
+    {
+      const nowMs = performance.now();
+      using _clock = replaceClock(() => nowMs);
       applying.poll();
       // Without quorum, the periodic check ends by reporting the edited file.
       await until("the check has ended", () => applying.view.waits !== null);
@@ -21,8 +22,6 @@ Deno.test("first configuration: the step that gains quorum stores it, even right
       assert.equal((await store.provisional())?.text, fileWith(1));
       server.lacksQuorum = false;
       applying.poll();
-    } finally {
-      performance.now = now;
     }
     // The agent stops before it takes another step.
     await turn();

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { NO_REVISION } from "../../../../core/cluster/reconfiguration/revision.ts";
+import { replaceClock } from "../../../kit/clock.ts";
 import { until } from "../../../kit/wait.ts";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
@@ -33,9 +34,8 @@ Deno.test("a prepared configuration blocks other applies while its coordinator i
     const { digest } = await prepare(three);
     one.away = true;
     const next = request(3, { without: ["server1"] });
-    const { now } = performance;
-    performance.now = () => now.call(performance) + 60_000;
-    try {
+    {
+      using _clock = replaceClock((realMs) => realMs + 60_000);
       for (const { coordinator } of [three, two, three]) {
         await assert.rejects(
           coordinator.apply(next, soon()),
@@ -44,8 +44,6 @@ Deno.test("a prepared configuration blocks other applies while its coordinator i
         assert.equal(three.applying.versions.prepared.digest, digest);
       }
       await two.coordinator.apply({ ...next, gone: ["server1"] }, soon());
-    } finally {
-      performance.now = now;
     }
     for (const { path } of [two, three]) assert.equal(await Deno.readTextFile(path), fileWith(3));
   }));
