@@ -1,5 +1,6 @@
 /** Real agents while the EC2 API fails. The simulator has the many combinations. */
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import type { DemoCluster } from "../../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { allReady, answerOf, ensureActiveOn, online } from "../../kit/agents.ts";
@@ -13,6 +14,13 @@ const baton = (machine: Machine, ...args: string[]) => machine.ask(...args);
 const text = async (machine: Machine) => (await baton(machine, "status")).text.replaceAll(/\s+/g, " ");
 const count = async (machine: Machine, kind: string) =>
   (await answerOf(machine)).reasons.filter((line) => line.kind === kind).length;
+
+/** Returns whether a server has read from EC2 what a start needs. A new one may be ready before that. */
+async function hasRead({ directory }: Machine, kind: "witness" | "eip"): Promise<boolean> {
+  const stored = await Deno.readTextFile(join(directory, "state", "remembered.json")).catch(() => "");
+  const expected = kind === "eip" ? ["interface eni-"] : ["interface eni-", "cidrs vpc-", "rtb-"];
+  return expected.every((part) => stored.includes(part));
+}
 
 /** Lets all EC2 calls fail, but not those to the witness. Returns a function that ends this. */
 function breakEc2({ sandbox: { faults } }: DemoCluster): () => void {
@@ -33,6 +41,7 @@ async function withCluster(
   cluster.observer.start();
   await ensureActiveOn(a, [b], cluster.observer);
   await until("both are ready", () => allReady(a), WAIT);
+  for (const one of [a, b]) await until(`${one.name} has read from EC2`, () => hasRead(one, kind), WAIT);
   await test(cluster, a, b);
 }
 
