@@ -126,8 +126,9 @@ for (const packagePath of PACKAGES) {
 console.log(`all          ${share(all)}, ${EQUIVALENT.length} that change nothing are listed`);
 if (untried > 0) console.log(`${untried} could not be tried`);
 if (all.length < selected) console.log(`${selected - all.length} were left when the time was over`);
-const red = (await Promise.all(known.values())).filter((green) => green === undefined).length;
-if (red > 0) console.log(`${red} files of tests judged nothing: look at what is red without any fault`);
+for (const [test, green] of known) {
+  if (await green === undefined) console.log(`${test} judged nothing: it fails or times out without any fault`);
+}
 const noticed = all.filter((mutant) => outcomes.get(mutant)?.noticed).length;
 const enough = all.length > 0 && noticed >= least * all.length;
 Deno.exit(!enough ? 1 : all.length < selected ? 3 : 0);
